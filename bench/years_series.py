@@ -61,6 +61,7 @@ def write_day(side: Any, b: Bench, days_ago: int, pods: int, sample_count: int) 
 def speed_up_retirement(node: Node) -> None:
     """A day of the load takes a fraction of a second. Older builds lack the setting."""
     node.cluster.run("settings", "set", "ts.series.retire_interval", "100ms", check=False)
+    node.cluster.run("settings", "set", "ts.series.retire_after", "1d", check=False)
 
 
 def load_pods(side: Any, b: Bench, days: int, pods: int) -> None:

@@ -145,6 +145,8 @@ cluster_python_test(sql-model sql-model/model.py BUSY LONG SKIP_CODE LABELS sani
     ARGS --seconds 45)
 cluster_python_test(sql-model-tier sql-model/model.py LONG SKIP_CODE
     ARGS --tier --only series --seeds 2)
+cluster_python_test(sql-model-ended sql-model/model.py LONG SKIP_CODE
+    ARGS --ended --only series --seeds 1)
 # The threads of queries and of cold reads. The gate runs this test only under ThreadSanitizer.
 cluster_python_test(sql-model-threads sql-model/model.py SERIAL SKIP_CODE LABELS nightly
     ARGS --tier --mode parallel --first 1 --seeds 2)

@@ -22,4 +22,10 @@ uint64_t tsdb_series_files_size(const struct tsdb *db);
 /* How many series were removed since the state was opened. */
 uint64_t tsdb_series_removed(const struct tsdb *db);
 
+/* How many ended series have woken since the state was opened. */
+uint64_t tsdb_series_woken(const struct tsdb *db);
+/* Whether the last tsdb_apply() has failed without any effect, because an ended file is unreadable.
+ * The caller may apply the entry again after a repair (rule Y2). Owner thread only. */
+bool tsdb_awaits_repair(const struct tsdb *db);
+
 #endif

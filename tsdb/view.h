@@ -26,6 +26,7 @@ struct tsdb_view {
     size_t changed_table_count;
     /* Has the rows of the temporary tables in the catalog: see view_of_table(). May be NULL. */
     struct tsdb_view *temporary;
+    struct loaded_series *loaded; /* see ended/loaded_series.h; NULL: no series has ended */
     uint64_t series_id_next;
     uint64_t held_size; /* value of tsdb_held_size() when the view was pinned */
     struct hash128 sessions_hash;
@@ -55,7 +56,7 @@ struct view_memory {
 /* The memory tables that have rows of a series, newest first. Returns their number. */
 size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX]);
-/* Returns how many series of a table are visible in the view. They are a prefix of the table's
+/* Returns how many active series of a table are visible in the view. They are a prefix of the table's
  * series set. */
 size_t view_series_count(const struct tsdb_view *v, const struct table *t);
 /* Gets the time range of a table's rows in the cold parts of a VGroup. Returns false if there are

@@ -22,7 +22,7 @@ import unittest.mock
 
 import psycopg
 
-from harness import FULL, SqlCluster, s3_server, take_programs
+from harness import FULL, SqlCluster, s3_server, take_programs, web
 
 PROGRAMS = take_programs()
 FLAGS = ["--wal-segment-size=4MiB"]
@@ -190,6 +190,36 @@ class Case(unittest.TestCase):
         self.nodes.wait("a healthy cluster", self.nodes.healthy)
         for node in self.all:
             self.assertEqual(self.nodes.psql(queries, node), before)
+
+
+class Ended(Case):
+    def test_the_tags_of_ended_series_go(self):
+        self.start(3)
+        key, retagged, dropped, kept = values = [secret() for _ in range(4)]
+        self.sql("SET CLUSTER SETTING ts.series.retire_min_count = 0",
+                 "SET CLUSTER SETTING ts.series.retire_interval = '10ms'",
+                 "SET CLUSTER SETTING ts.series.retire_after = '1ms'", f"""
+            CREATE TABLE r {REPLACING};
+            INSERT INTO r (ts, who) SELECT now(), 'w' || i FROM generate_series(1, 300) i;
+            INSERT INTO r (ts, who, mail, phone) VALUES (to_timestamp(1), '{key}', NULL, NULL),
+                (now(), 'a', '{retagged}', NULL), (now(), 'b', '{kept}', '{dropped}');""")
+
+        def have_ended():
+            self.sql("CHECKPOINT")
+            return web.metrics(self.nodes.https[self.node])["tidemark_series_ended"] == 303
+
+        self.nodes.wait("the retirement", have_ended)
+        self.sql("SET CLUSTER SETTING ts.series.retire_after = '0ms'",
+                 "INSERT INTO r (ts, who) SELECT now(), 'n' || i FROM generate_series(1, 99) i")
+        for value, change in ((key, "DELETE FROM r WHERE ts < '2000-01-01'"),
+                              (retagged, "UPDATE r SET mail = 'new' WHERE who = 'a'"),
+                              (dropped, "ALTER TABLE r DROP phone")):
+            self.sql(change)
+            self.assert_stored(values, "/tsdb/part-")
+            self.assertEqual(self.erase(), "")
+            self.assert_gone([value])
+            values.remove(value)
+        self.assertEqual(self.sql("SELECT count(*), max(mail) FROM r").strip(), f"401|{kept}")
 
 
 class Standalone(Case):

@@ -27,6 +27,10 @@ tidemark_add_ctest(sim.clocks.alone sim 600 simulator --clocks --nodes 1 --seeds
 tidemark_add_ctest(sim.slow-links sim 600 simulator --slow-links --seeds 5)
 # Cold parts; the same.
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
+# Series that retire at every chance; the same.
+tidemark_add_ctest(sim.ended sim 600 simulator --ended --seeds 4)
+tidemark_add_ctest(sim.ended.rollups sim 600 simulator --ended --rollups --seeds 2)
+tidemark_add_ctest(sim.ended.tier sim 600 simulator --ended --tier --seeds 2)
 # Read replicas, also with cold parts; the same.
 tidemark_add_ctest(sim.replicas sim 600 simulator --replicas 2 --seeds 9)
 tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --seeds 3)

@@ -12,6 +12,7 @@
 #include "proto/wire.h"
 #include "sim/clock_leaps.h"
 #include "sim/read_replicas.h"
+#include "sim/retirer.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "tsdb/checkpoint/manifest.h"
@@ -218,6 +219,7 @@ void check_step(struct node *n)
     read_replicas_check_step(n);
     archivist_check_step(n);
     shop_check_step(n);
+    retirer_check_step(n);
     clock_leaps_check_step(n);
     downsampler_check_step(n);
     tiering_check_step(n, &s);

@@ -97,6 +97,14 @@ static bool put_tags(const struct block_header *h, const struct block_column *co
     return ok;
 }
 
+/* Appends the decompressed records in a block of an ended file. A head is not compressed. */
+static void put_ended_page(const struct block_column *c, struct buf *out)
+{
+    struct buf packed = {0};
+    (void)(put_column(c, &packed) && text_copies_get(buf_bytes(&packed), UINT32_MAX, out));
+    buf_deinit(&packed);
+}
+
 static bool put_part(struct bytes file, struct buf *out)
 {
     uint64_t end = bytes_get_u64(file.data + file.size - PART_FOOTER_SIZE);
@@ -111,6 +119,9 @@ static bool put_part(struct bytes file, struct buf *out)
         ok = size <= end - at && block_open(&in, &h, &columns, NULL) == ERR_OK;
         for (size_t i = 0; ok && i < h.column_count; i++) {
             ok = put_column(&columns[i], out);
+        }
+        if (ok && bytes_get_u16(file.data + 6) == PART_GROUP_ENDED) {
+            put_ended_page(&columns[1], out);
         }
         ok = ok && (!bundle_is_one(&h, columns) || put_bundle(&in, &h, columns, out));
         ok = ok && (!has_copies || put_tags(&h, columns, out));

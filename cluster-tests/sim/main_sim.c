@@ -6,7 +6,8 @@
  * fail. In the environment, TIDEMARK_SIM_SEEDS and TIDEMARK_SIM_FIRST stand for a missing --seeds
  * and --first. --tables runs the SQL clients of shop.c in place of the other transactions,
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
- * adds read replicas to at least three voters. --slow-links delays and limits all links. */
+ * adds read replicas to at least three voters. --slow-links delays and limits all links.
+ * --ended makes series retire at every chance. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,6 +51,8 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->full_disks += one->full_disks;
     total->level_changes += one->level_changes;
     total->removed_series += one->removed_series;
+    total->ended_records += one->ended_records;
+    total->woken_series += one->woken_series;
     total->aging_writes += one->aging_writes;
     total->tag_changes += one->tag_changes;
     total->expiries += one->expiries;
@@ -231,6 +234,7 @@ struct arguments {
     bool rollups;
     bool clocks;
     bool slow_links;
+    bool ended;
     bool verbose;
 };
 
@@ -258,12 +262,14 @@ static bool set_flag(struct arguments *a, const char *name)
     bool is_clocks = strcmp(name, "--clocks") == 0;
     bool is_slow = strcmp(name, "--slow-links") == 0;
     a->slow_links |= is_slow;
+    bool is_ended = strcmp(name, "--ended") == 0;
+    a->ended |= is_ended;
     a->clocks |= is_clocks;
     a->tier |= is_tier;
     a->rollups |= is_rollups;
     a->verbose |= is_verbose;
     a->tables |= is_tables;
-    return is_verbose || is_tables || is_rollups || is_tier || is_clocks || is_slow;
+    return is_verbose || is_tables || is_rollups || is_tier || is_clocks || is_slow || is_ended;
 }
 
 static bool has_possible_size(const struct arguments *a)
@@ -315,7 +321,7 @@ static bool parse(int argc, char **argv, struct arguments *a)
 static struct world_options options_of(const struct arguments *a, uint64_t seed)
 {
     bool is_general = !a->tables && !a->rollups && !a->tier && !a->clocks;
-    bool upgrades = is_general && a->replicas == 0;
+    bool upgrades = is_general && a->replicas == 0 && !(a->ended && seed % 5 != 1);
     return (struct world_options){
         .versions =
             upgrades ? versions[seed % (sizeof versions / sizeof versions[0])] : WORLD_NEWEST,
@@ -327,6 +333,7 @@ static struct world_options options_of(const struct arguments *a, uint64_t seed)
         .weaken_sql = a->weaken_sql,
         .aging = is_general || a->clocks,
         .clocks = a->clocks,
+        .ended = a->ended,
         .transactions = is_general,
         .locks = is_general,
         .tables = a->tables,
@@ -346,7 +353,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
             "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks] "
-            "[--slow-links] [--verbose]\n");
+            "[--slow-links] [--ended] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
@@ -377,6 +384,10 @@ int main(int argc, char **argv)
     if (a.clocks) {
         (void)printf("clocks: leaps %" PRIu64 " holds %" PRIu64 " accepted %" PRIu64 "\n",
                      total.clock_leaps, total.clock_holds, total.clock_accepts);
+    }
+    if (a.ended) {
+        (void)printf("ended series: records checked %" PRIu64 " woken %" PRIu64 "\n",
+                     total.ended_records, total.woken_series);
     }
     if (a.rollups || a.clocks) {
         print_rollups(&rollup_total);

@@ -14,8 +14,10 @@
 #include "node/member/member_weaken.h"
 #include "sim/clock_leaps.h"
 #include "sim/read_replicas.h"
+#include "sim/retirer.h"
 #include "sim/tier/tier_script.h"
 #include "sql/session/sql_trial.h"
+#include "tsdb/catalog/ended_set.h"
 
 enum {
     FAULT_SECONDS = 30, /* minimum fault phase; extended until the seed has done enough */
@@ -49,6 +51,9 @@ void world_fail(struct world *w, const char *format, ...)
                   w->shop != NULL ? " --tables" : mode);
     if (w->clock_leaps != NULL) {
         (void)fprintf(stderr, " --clocks --nodes %zu", w->node_count - w->replica_count);
+    }
+    if (w->retirer != NULL) {
+        (void)fputs(" --ended", stderr);
     }
     if (w->downsampler != NULL) {
         (void)fputs(" --rollups", stderr);
@@ -200,6 +205,14 @@ unsigned world_weaken_state_named(const char *name)
         {"rollup-hold", TSDB_WEAKEN_ROLLUP_HOLD},
         {"rollup-cutoff", TSDB_WEAKEN_ROLLUP_CUTOFF},
         {"rollup-frozen", TSDB_WEAKEN_ROLLUP_FROZEN},
+        {"ended-waking", ENDED_WEAKEN_WAKING},
+        {"ended-unreadable", ENDED_WEAKEN_UNREADABLE},
+        {"ended-written", ENDED_WEAKEN_WRITTEN},
+        {"ended-dead", ENDED_WEAKEN_DEAD},
+        {"ended-merges", ENDED_WEAKEN_MERGES},
+        {"ended-merge-pause", ENDED_WEAKEN_MERGE_PAUSE},
+        {"ended-deletes", ENDED_WEAKEN_DELETES},
+        {"ended-bounds", ENDED_WEAKEN_BOUNDS},
     };
     return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
@@ -290,6 +303,7 @@ struct world *world_create(const struct world_options *options)
     clients_open(w);
     leveler_open(w);
     aging_open(w, options->aging);
+    retirer_open(w, options->ended);
     archivist_open(w, options->archive);
     ledger_open(w, options->transactions);
     bank_open(w, options->transactions);
@@ -311,6 +325,7 @@ void world_destroy(struct world *w)
     read_replicas_close(w);
     clock_leaps_close(w);
     aging_close(w);
+    retirer_close(w);
     archivist_close(w);
     ledger_close(w);
     bank_close(w);
@@ -371,6 +386,7 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, leveler_next_us(w));
     at = earliest(at, upgrader_next_us(w));
     at = earliest(at, aging_next_us(w));
+    at = earliest(at, retirer_next_us(w));
     at = earliest(at, archivist_next_us(w));
     at = earliest(at, ledger_next_us(w));
     at = earliest(at, bank_next_us(w));
@@ -421,6 +437,7 @@ static void check_all(struct world *w)
     upgrader_check_end(w);
     clients_check(w);
     ledger_check_end(w);
+    retirer_check_end(w);
     clock_leaps_check_end(w);
     bank_check_end(w);
     downsampler_check_end(w);
@@ -486,6 +503,7 @@ static void run_timed(struct world *w, bool healed)
         upgrader_run(w);
         clock_leaps_run(w);
         aging_run(w);
+        retirer_run(w);
         ledger_run(w);
         bank_run(w);
         downsampler_run(w);

@@ -151,6 +151,7 @@ struct world_options {
     bool fixed_sizes;  /* do not randomize the sizes of logs, fragments and checkpoint steps */
     size_t cache_size; /* each member's cache of applied entries; 0: as in production */
     bool aging;        /* a table whose rows expire is written to as well */
+    bool ended;        /* series retire at every chance (retirer.h), from cluster version 5 on */
     bool transactions; /* three more tables are changed in transactions */
     bool locks;        /* sessions commit under locks, from cluster version 3 on */
     bool tables;       /* run the SQL workload of shop.c, and little else; needs WORLD_NEWEST */
@@ -205,6 +206,7 @@ struct world {
     struct upgrader *upgrader;
     struct read_replicas *read_replicas;
     struct aging *aging;
+    struct retirer *retirer; /* NULL: no series retires */
     struct ledger *ledger;
     struct bank *bank;
     struct lockers *lockers;

@@ -25,6 +25,7 @@ import metric_writes  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
 import relational.history  # noqa: E402
+import retiring  # noqa: E402
 import rollups  # noqa: E402
 import tiering  # noqa: E402
 import writers  # noqa: E402
@@ -63,6 +64,7 @@ def parse_arguments():
                              "the seeds and the nodes")
     parser.add_argument("--tier", action="store_true",
                         help="move parts to a real S3 server on loopback")
+    parser.add_argument("--ended", action="store_true", help="retire series at every chance")
     parser.add_argument("--seconds", type=float, default=float("inf"),
                         help="start no seed after this time, unless TIDEMARK_ROUNDS=full")
     parser.add_argument("--failures", type=int, default=1, help="stop after this many (1)")
@@ -103,6 +105,7 @@ class Test:
         return (f"{RUN} {sys.argv[0]} {self.arguments.programs}"
                 f" --first {first} --seeds {last - first + 1}" + f" --only {family}" * bool(family)
                 + f" --mode {self.arguments.mode}" * bool(self.arguments.mode)
+                + " --ended" * self.arguments.ended
                 + " --tier" * self.arguments.tier + " --views" * self.arguments.views)
 
     def report(self, run, batch_first, difference, end_check=None):
@@ -130,6 +133,8 @@ class Test:
                     steps = FAMILIES[family](seed, run.oracle, **self.options)
                     if self.arguments.tier:
                         steps = tiering.with_tiering(seed, family, steps)
+                    if self.arguments.ended:
+                        steps = retiring.with_retiring(seed, family, steps)
                     run.play(printed(seed, steps) if self.arguments.print else steps)
                     self.outcomes += run.outcomes
                     self.kinds += run.kinds
@@ -183,6 +188,7 @@ def main():
     print(f"{test.passed} seeds passed, {test.failures} failed: {dict(test.outcomes)};"
           f" {servers.spills}")
     if problem := servers.spills.problem() or (
+            arguments.ended and retiring.problem(test.outcomes)) or (
             arguments.tier and tiering.problem(test.outcomes, test.families)):
         print(f"FAILED: {problem}")
         return 1

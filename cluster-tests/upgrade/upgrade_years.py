@@ -46,6 +46,8 @@ SELECT __name__, last(value, time) FROM samples
     WHERE labels::jsonb->>'pod' = '2-7' GROUP BY 1 ORDER BY 1;
 SELECT count(*), min(s) FROM kept;
 SELECT * FROM wide_7;
+SELECT count(*), sum(value) FROM samples;
+SHOW CARDINALITY FROM samples;
 """
 PROMQL = [("query_range", {"query": "sum(m3)", "start": START + 120, "end": END, "step": PERIOD}),
           ("query", {"query": 'count({job="app"})', "time": END}),
@@ -152,9 +154,14 @@ class Upgrade(unittest.TestCase):
         for node in (1, 2):
             c.restart(node, NEW)
         c.finalize()
+        c.psql("ALTER SYSTEM SET ts.series.retire_interval = '100ms';"
+               "ALTER SYSTEM SET ts.series.retire_after = '1d'")
 
         self.await_cost("parts", before["parts"] - 0.9 * self.dropped_size)
         self.await_cost("checkpoint", before["checkpoint"] / 4)
+        # The series of the view stay in memory.
+        self.await_cost("series", before["series"] / 2)
+        self.assertGreaterEqual(min(self.metric("series_ended")), SERIES - PODS * METRICS)
         self.assertEqual(self.metric("series"), series)
         self.check(5)
 

@@ -271,7 +271,7 @@ groups:
 
       - alert: TidemarkManySeries
         expr: >-
-          tidemark_series / tidemark_series_limit > 0.8
+          tidemark_series_active / tidemark_series_limit > 0.8
           or tidemark_series_largest_table / tidemark_series_table_limit > 0.8
           or tidemark_series_memory_bytes / (tidemark_series_memory_limit_bytes > 0) > 0.8
         for: 5m

@@ -289,7 +289,7 @@ tests:
   # Series near their limit, near the memory budget, and without a known budget.
   - interval: 1m
     input_series:
-      - {series: 'tidemark_series{instance="many"}', values: 90x6}
+      - {series: 'tidemark_series_active{instance="many"}', values: 90x6}
       - {series: 'tidemark_series_limit{instance="many"}', values: 100x6}
       - {series: 'tidemark_series_memory_bytes{instance="large"}', values: 90x6}
       - {series: 'tidemark_series_memory_limit_bytes{instance="large"}', values: 100x6}

@@ -146,7 +146,7 @@ static bool is_known(struct line_limits *r, const struct row_draft *d, const str
         return false;
     }
     struct bytes key = buf_bytes(&r->key);
-    return series_set_find(d->table->series, series_key_hash(key), key) != NULL;
+    return series_set_may_have(d->table->series, series_key_hash(key), key);
 }
 
 enum err_code line_limits_take_series(struct line_limits *r, const struct row_draft *d,

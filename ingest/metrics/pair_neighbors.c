@@ -4,6 +4,7 @@
 #include "ingest/metrics/pair_parts.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/view.h"
 
 enum { BATCH_ROWS = 64 };
@@ -45,8 +46,7 @@ void pair_reader_deinit(struct pair_reader *r)
     buf_deinit(&r->key);
 }
 
-static const struct series *find_series(struct pair_reader *r,
-                                        const struct metric_write_series *wanted)
+static struct bytes make_key(struct pair_reader *r, const struct metric_write_series *wanted)
 {
     buf_reset(&r->key);
     for (size_t place = 0; place < r->table->tag_count; place++) {
@@ -56,9 +56,7 @@ static const struct series *find_series(struct pair_reader *r,
             }
         }
     }
-    struct bytes key = buf_bytes(&r->key);
-    const struct series *s = series_set_find(r->table->series, series_key_hash(key), key);
-    return s != NULL && s->index_created <= r->view->index ? s : NULL;
+    return buf_bytes(&r->key);
 }
 
 static void take_rows(const struct pair_reader *r, int64_t time_ms, struct pair_neighbors *n)
@@ -84,10 +82,14 @@ static void take_rows(const struct pair_reader *r, int64_t time_ms, struct pair_
 enum err_code pair_reader_find(struct pair_reader *r, const struct metric_write_row *row,
                                int64_t reach_ms, struct pair_neighbors *out, struct err *e)
 {
-    const struct series *s = r->table != NULL ? find_series(r, row->series) : NULL;
+    const struct series *s = NULL;
     int64_t from = 0;
     int64_t until = 0;
     *out = (struct pair_neighbors){0};
+    if (r->table != NULL &&
+        view_find_series(r->view, r->table, make_key(r, row->series), &s, e) != ERR_OK) {
+        return e->code;
+    }
     if (s == NULL ||
         __builtin_mul_overflow(row->time_ms - reach_ms, table_units_per_ms(r->table), &from) ||
         __builtin_mul_overflow(row->time_ms + reach_ms, table_units_per_ms(r->table), &until)) {

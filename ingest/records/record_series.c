@@ -108,7 +108,7 @@ bool sql_record_series_take(struct record_series *s, const struct table *table,
                   : sql_fail_with(c, &e);
     for (size_t i = 0; ok && i < w.row_count; i++) {
         const struct write_series *named = write_batch_series(&w, i);
-        if (series_set_find(table->series, named->hash, named->key) == NULL) {
+        if (!series_set_may_have(table->series, named->hash, named->key)) {
             ((struct record_entry *)rows.items[i])->series = note_series(s, table, named);
         }
     }

@@ -113,7 +113,7 @@ const struct health_check health_checks[] = {
     {"TidemarkManySeries", "warning",
      "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of a limit on series",
      "SHOW CARDINALITY names the tables and tags. See docs/series.md.", .for_ms = 300000,
-     .terms = {{"tidemark_series", "", 0, '/', "tidemark_series_limit", '>', 0.8},
+     .terms = {{"tidemark_series_active", "", 0, '/', "tidemark_series_limit", '>', 0.8},
                {"tidemark_series_largest_table", "", 0, '/', "tidemark_series_table_limit", '>',
                 0.8},
                {"tidemark_series_memory_bytes", "", 0, '/', "tidemark_series_memory_limit_bytes",

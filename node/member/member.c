@@ -317,6 +317,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_install_tick(m);
         member_snapshot_send_tick(m);
         member_part_repair_tick(m);
+        member_apply_tick(m);
         member_manifest_repair_tick(m);
         member_scrub_tick(m);
         member_memory_poll(m);

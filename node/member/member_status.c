@@ -129,7 +129,13 @@ static void put_no_leader(const struct member *m, char *dst, size_t size)
 
 static void put_stalled(const struct member *m, char *dst, size_t size)
 {
-    if (member_raft_is_stalled(m)) {
+    if (m->apply.retry_ms != 0) {
+        (void)snprintf(dst, size,
+                       "entry %" PRIu64
+                       " waits for the repair of a file of ended series; if no node "
+                       "has it intact, restore a backup or salvage",
+                       m->applied_index + 1);
+    } else if (member_raft_is_stalled(m)) {
         struct replica_status s = replica_status(m->replica);
         (void)snprintf(dst, size,
                        "this node makes no progress: its log ends at entry %" PRIu64

@@ -5,6 +5,7 @@
 #include "node/service/service_internal.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/key_paging.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/tsdb_series.h"
 
@@ -29,7 +30,15 @@ void service_series_metrics(const struct service *s, struct buf *out)
     }
     struct catalog *c = tsdb_catalog(db);
     struct series_limits limits = tsdb_series_limits(db);
-    put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.", limits.used.count);
+    uint64_t active = series_usage_of(c).count;
+    uint64_t total = retirement_total(c);
+    put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.", total);
+    put_value(out, "tidemark_series_active", METRICS_GAUGE, "Series that count toward the limits.",
+              active);
+    put_value(out, "tidemark_series_ended", METRICS_GAUGE, "Series that are stored in ended files.",
+              total - active);
+    put_value(out, "tidemark_series_woken_total", METRICS_COUNTER,
+              "Ended series that a change has brought back into memory.", tsdb_series_woken(db));
     put_value(out, "tidemark_series_limit", METRICS_GAUGE, "The limit on the series of all tables.",
               limits.count_max);
     put_value(out, "tidemark_series_largest_table", METRICS_GAUGE,

@@ -20,8 +20,9 @@ TEST(health_check, thresholds_and_conditions_choose_the_alert)
     expect_alert(&in, "\ntidemark_has_leader 0\ntidemark_read_replica 0\n", "TidemarkNoLeader");
     expect_alert(&in, "\ntidemark_has_leader 0\ntidemark_stalled 1\ntidemark_read_replica 1\n",
                  "TidemarkReadReplicaBehind");
-    expect_alert(&in, "\n# tidemark_series 1\ntidemark_series_limit 10\ntidemark_series 9\n",
-                 "TidemarkManySeries");
+    expect_alert(
+        &in, "\n# tidemark_series_active 1\ntidemark_series_limit 10\ntidemark_series_active 9\n",
+        "TidemarkManySeries");
     expect_alert(&in, "\nprocess_open_fds 9\nprocess_max_fds 0\n", "");
     expect_alert(
         &in, "\ntime() 99999\ntidemark_backup_timestamp_seconds 0\ntidemark_cluster_version 4\n",

@@ -14,8 +14,10 @@
 #include "proto/wire.h"
 #include "tsdb/apply/command_handlers.h"
 #include "tsdb/apply/gap_recall.h"
+#include "tsdb/apply/waking.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/clock_state.h"
 #include "tsdb/state/db.h"
@@ -207,6 +209,7 @@ static enum err_code apply_commands(struct tsdb *db, const struct tsdb_entry *en
                                     struct tsdb_results *results, struct err *e)
 {
     struct cursor c = cursor_of(packed ? buf_bytes(&db->unpacked) : entry->payload);
+    bool is_redefined = false;
     for (size_t i = 0; c.size > 0; i++) {
         struct command command;
         enum err_code code = command_next(&c, &command, e);
@@ -223,16 +226,19 @@ static enum err_code apply_commands(struct tsdb *db, const struct tsdb_entry *en
             return code;
         }
         struct parsed_write *parsed = i < entry->parsed.count ? entry->parsed.items[i] : NULL;
+        /* After a schema change in this entry, a command may name other series than it did before. */
+        if (is_redefined && db->has_ended) {
+            code = waking_prepare(db, &command, parsed, entry->index, e);
+        }
+        if (code != ERR_OK) {
+            return code;
+        }
+        struct catalog *before = catalog_ref(db->versions.current->catalog);
         apply_command(db, &command, parsed, add_result(results, command.kind, entry->index));
+        is_redefined = is_redefined || db->versions.current->catalog != before;
+        catalog_unref(before);
     }
     return ERR_OK;
-}
-
-static enum err_code apply_packed(struct tsdb *db, const struct tsdb_entry *entry,
-                                  struct bytes body, struct tsdb_results *results, struct err *e)
-{
-    enum err_code code = packed_read(body, &db->unpacked, e);
-    return code == ERR_OK ? apply_commands(db, entry, true, results, e) : code;
 }
 
 static void read_lost(struct cursor *c, const struct wire_field *f, struct lost_parts *lost)
@@ -261,10 +267,72 @@ static struct checkpoint_order read_order(struct bytes checkpoint)
             order.empty_series = wire_bytes(&c, &f);
         } else if (f.number == PB_CHECKPOINT_TIER) {
             order.tier_steps = wire_bytes(&c, &f);
+        } else if (f.number == PB_CHECKPOINT_RETIRED_SERIES) {
+            order.retired_series = wire_bytes(&c, &f);
         }
     }
     return c.bad ? (struct checkpoint_order){0} : order;
 }
+
+/* --- ended series (waking.h) --- */
+
+static enum err_code prepare_commands(struct tsdb *db, struct bytes commands,
+                                      struct parsed_writes parsed, uint64_t index, struct err *e)
+{
+    struct cursor c = cursor_of(commands);
+    struct command command;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; code == ERR_OK && c.size > 0 && command_next(&c, &command, NULL) == ERR_OK;
+         i++) {
+        code = waking_prepare(db, &command, i < parsed.count ? parsed.items[i] : NULL, index, e);
+    }
+    return code;
+}
+
+/* Prepares a large command at its last fragment, and leaves the earlier fragments as they are. */
+static enum err_code prepare_part(struct tsdb *db, struct bytes body, uint64_t index, struct err *e)
+{
+    struct command_part part;
+    if (command_read_part(body, &part, NULL) != ERR_OK || part.place + 1 != part.count ||
+        part.place != db->large.next) {
+        return ERR_OK;
+    }
+    buf_put_bytes(&db->large.bytes, part.piece);
+    enum err_code code =
+        prepare_commands(db, buf_bytes(&db->large.bytes), (struct parsed_writes){0}, index, e);
+    db->large.bytes.size -= part.piece.size;
+    return code;
+}
+
+/* Unpacks the entry, and reads what it needs of the ended files. A failure has no effect. */
+static enum err_code prepare_entry(struct tsdb *db, const struct tsdb_entry *entry,
+                                   const struct command *first, struct err *e)
+{
+    bool packed = first->kind == COMMAND_PACKED;
+    enum err_code code = packed ? packed_read(first->body, &db->unpacked, e) : ERR_OK;
+    if (code != ERR_OK || !db->has_ended) {
+        return code;
+    }
+    if (first->kind == COMMAND_CHECKPOINT) {
+        code = retirement_prepare(db, read_order(first->body).retired_series, e);
+    } else if (first->kind == COMMAND_PART) {
+        code = prepare_part(db, first->body, entry->index, e);
+    } else {
+        code = prepare_commands(db, packed ? buf_bytes(&db->unpacked) : entry->payload,
+                                entry->parsed, entry->index, e);
+    }
+    db->awaits_repair = code != ERR_OK;
+    return code;
+}
+
+/* A page that was verified for this entry has failed since, so the state is incomplete (D4). */
+static enum err_code check_ended_reads(const struct tsdb *db, struct err *e)
+{
+    const struct err *failure = &db->ended_failure;
+    return failure->code == ERR_OK ? ERR_OK : err_set(e, failure->code, "%s", failure->text);
+}
+
+/* --- entries --- */
 
 enum err_code tsdb_apply(struct tsdb *db, uint64_t index, uint64_t term, struct bytes entry,
                          struct tsdb_results *results, struct err *e)
@@ -279,6 +347,7 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
     uint64_t index = entry->index;
     uint64_t term = entry->term;
     results->count = 0;
+    db->awaits_repair = false;
     if (index <= tsdb_applied_index(db)) {
         return ERR_OK;
     }
@@ -288,18 +357,23 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
     if (checkpoint && db->freeze != NULL) {
         return err_set(e, ERR_STATE, "the checkpoint before is still being written");
     }
+    code = code == ERR_OK ? prepare_entry(db, entry, &first, e) : code;
+    if (db->awaits_repair) {
+        return code;
+    }
     clock_state_note_entry(db, index, entry->payload);
     gap_recall_note_entry(db, index);
     if (code == ERR_OK && first.kind == COMMAND_PART) {
         code = apply_part(db, index, term, first.body, results, e);
     } else if (code == ERR_OK && first.kind == COMMAND_PACKED) {
-        code = apply_packed(db, entry, first.body, results, e);
+        code = apply_commands(db, entry, true, results, e);
     } else if (code == ERR_OK && !checkpoint) {
         code = apply_commands(db, entry, false, results, e);
     }
     if (code == ERR_OK) {
         code = gap_recall_check(db, e);
     }
+    code = code == ERR_OK ? check_ended_reads(db, e) : code;
     if (code != ERR_OK) {
         (void)err_wrap(e, "log entry %" PRIu64, index);
         return code;
@@ -317,7 +391,7 @@ enum err_code tsdb_apply_parsed(struct tsdb *db, const struct tsdb_entry *entry,
     }
     versions_reap(&db->versions);
     db_update_memory_size(db);
-    return ERR_OK;
+    return check_ended_reads(db, e);
 }
 
 void tsdb_expect_gaps(struct tsdb *db, uint64_t index)
@@ -381,6 +455,9 @@ enum err_code tsdb_validate_parsed(struct tsdb *db, const struct command *comman
     }
     if (code == ERR_OK) {
         code = db_check_series_budget(db, v, command, e);
+    }
+    if (code == ERR_OK) {
+        code = waking_check(v, command, e);
     }
     version_unpin(v);
     return code;

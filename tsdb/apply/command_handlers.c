@@ -191,11 +191,9 @@ static enum err_code apply_delete(struct command_run *r, struct err *e)
         return e->code;
     }
     struct versions *versions = &r->db->versions;
-    const struct version *now = versions->current;
     struct deletion deletion = {.index = r->result->index,
                                 .after_gaps = r->result->index <= r->db->gaps_until};
-    enum err_code code =
-        range_delete_apply(now->tombstones, now->catalog, r->command->body, &deletion, e);
+    enum err_code code = range_delete_apply(r->db, r->command->body, &deletion, e);
     if (code != ERR_OK) {
         return code;
     }

@@ -21,7 +21,7 @@ static const struct table *find_expired_rows(const struct catalog *before,
                                              const struct catalog *after)
 {
     const struct table *t = step_walk_lost_floor(before, after);
-    return t != NULL && series_set_count(t->series) > 0 ? t : NULL;
+    return t != NULL && series_set_total(t->series) > 0 ? t : NULL;
 }
 
 static enum err_code change(const struct version *v, const struct command *command, uint64_t index,

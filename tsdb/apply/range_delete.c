@@ -7,6 +7,7 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/state/db.h"
 
 enum {
     ROW_TOMBSTONE_SERIES_MAX = 16
@@ -29,14 +30,14 @@ static enum err_code check_delete_room(const struct tombstones *t, const struct 
                : code;
 }
 
-static void add_series(struct runs *x, const struct series *s, bool follows)
+static void add_series(struct runs *x, uint64_t id, bool follows)
 {
     if (follows) {
-        x->items[x->count - 1].last = s->id;
+        x->items[x->count - 1].last = id;
         return;
     }
     x->items = mem_grow(x->items, &x->capacity, x->count + 1, sizeof *x->items);
-    x->items[x->count++] = (struct series_run){s->id, s->id};
+    x->items[x->count++] = (struct series_run){id, id};
 }
 
 /* Collects the series that currently match the request into 'x', and returns their number. */
@@ -48,11 +49,48 @@ static uint64_t find_series(struct runs *x, const struct scan_request *r)
     series_search_init_current(&search, r);
     for (const struct series *s = series_search_next(&search); s != NULL;
          s = series_search_next(&search)) {
-        add_series(x, s, found++ > 0 && series_search_position(&search) == next);
+        add_series(x, s->id, found++ > 0 && series_search_position(&search) == next);
         next = series_search_position(&search) + 1;
     }
     series_search_deinit(&search);
     return found;
+}
+
+/* Lists id * VGROUP_COUNT + VGroup for the matching series of all kinds, in ascending order. */
+static void list_series(struct tsdb *db, const struct scan_request *r, struct id_list *out)
+{
+    const struct tsdb_view now = view_of_current(db->versions.current);
+    struct series_search search;
+    struct ended_scan scan;
+    series_search_init_current(&search, r);
+    ended_scan_init(&scan, &now, r->table, series_search_choice(r));
+    for (const struct series *s;
+         (s = series_search_next(&search)) != NULL || (s = ended_scan_next(&scan)) != NULL;) {
+        id_list_add(out, s->id * VGROUP_COUNT + s->vgroup);
+    }
+    (void)!ended_scan_end(&scan, &db->ended_failure);
+    series_search_deinit(&search);
+    id_list_sort(out);
+}
+
+/* Like find_series(), in a table with ended series. Those may lie between two active ones, so a
+ * run joins only consecutive ids (rule Y7). */
+static uint64_t find_all_series(struct tsdb *db, struct runs *x, const struct scan_request *r)
+{
+    if (r->filter_count == 0) {
+        add_series(x, 1, false);
+        add_series(x, series_set_id_last(r->table->series), true);
+        return series_set_total(r->table->series);
+    }
+    struct id_list found = {0};
+    list_series(db, r, &found);
+    uint64_t count = found.count;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t id = found.items[i] / VGROUP_COUNT;
+        add_series(x, id, i > 0 && x->items[x->count - 1].last + 1 == id);
+    }
+    id_list_deinit(&found);
+    return count;
 }
 
 enum err_code range_delete_check(const struct tombstones *t, const struct catalog *catalog,
@@ -67,26 +105,30 @@ enum err_code range_delete_check(const struct tombstones *t, const struct catalo
     return code;
 }
 
-static struct tombstones *set_with_tombstones(struct tombstones *t, const struct scan_request *r,
+static struct tombstones *set_with_tombstones(struct tsdb *db, const struct scan_request *r,
                                               uint64_t index)
 {
-    struct series_search search;
+    struct tombstones *t = db->versions.current->tombstones;
     struct row_tombstones_draft draft = {0};
-    series_search_init_current(&search, r);
-    for (const struct series *s = series_search_next(&search); s != NULL;
-         s = series_search_next(&search)) {
-        row_tombstones_draft_add(&draft, (struct marked_series){s->id, r->table->id, s->vgroup},
+    struct id_list found = {0};
+    list_series(db, r, &found);
+    for (size_t i = 0; i < found.count; i++) {
+        row_tombstones_draft_add(&draft,
+                                 (struct marked_series){found.items[i] / VGROUP_COUNT, r->table->id,
+                                                        (unsigned)(found.items[i] % VGROUP_COUNT)},
                                  r->from, r->until);
     }
-    series_search_deinit(&search);
+    id_list_deinit(&found);
     struct tombstones *with = tombstones_ref(t);
     tombstones_set_rows(&with, row_tombstones_with(tombstones_of_rows(t), &draft, index));
     return with;
 }
 
-enum err_code range_delete_apply(struct tombstones *t, const struct catalog *catalog,
-                                 struct bytes request, struct deletion *d, struct err *e)
+enum err_code range_delete_apply(struct tsdb *db, struct bytes request, struct deletion *d,
+                                 struct err *e)
 {
+    struct tombstones *t = db->versions.current->tombstones;
+    const struct catalog *catalog = db->versions.current->catalog;
     struct scan_request r;
     enum err_code code = scan_protobuf_read_delete(&r, catalog, request, d->after_gaps, e);
     if (code != ERR_OK) {
@@ -98,7 +140,9 @@ enum err_code range_delete_apply(struct tombstones *t, const struct catalog *cat
         return code;
     }
     struct runs runs = {0};
-    d->series = r.empty ? 0 : find_series(&runs, &r);
+    bool has_ended = series_set_ended(r.table->series) != NULL &&
+                     !ended_is_weakened(db->weaken, ENDED_WEAKEN_DELETES);
+    d->series = r.empty ? 0 : has_ended ? find_all_series(db, &runs, &r) : find_series(&runs, &r);
     if (runs.count > 0) {
         d->ids = (struct series_run){runs.items[0].first, runs.items[runs.count - 1].last};
     }
@@ -109,13 +153,21 @@ enum err_code range_delete_apply(struct tombstones *t, const struct catalog *cat
                       (tombstones_check_room(t, 1, NULL) != ERR_OK ||
                        (d->series <= ROW_TOMBSTONE_SERIES_MAX &&
                         tombstones_check_rows(t, d->series, NULL) == ERR_OK));
-    if (d->series > 0 && !tombstones) {
+    /* A delete without filters reads no ended file, and one of very many series waits for room. */
+    if (tombstones && has_ended &&
+        (r.filter_count == 0 || tombstones_check_rows(t, d->series, NULL) != ERR_OK)) {
+        tombstones = false;
+        code = tombstones_check_room(t, 1, e);
+    }
+    if (code != ERR_OK) {
+        d->after = NULL;
+    } else if (d->series > 0 && !tombstones) {
         d->after = tombstones_with(t, r.table->id, &(struct hidden){d->index, r.from, r.until},
                                    runs.items, runs.count);
     } else {
-        d->after = d->series > 0 ? set_with_tombstones(t, &r, d->index) : tombstones_ref(t);
+        d->after = d->series > 0 ? set_with_tombstones(db, &r, d->index) : tombstones_ref(t);
     }
     mem_free(runs.items);
     scan_request_deinit(&r);
-    return ERR_OK;
+    return code;
 }

@@ -11,6 +11,8 @@ MUST_CHECK enum err_code range_delete_check(const struct tombstones *t,
                                             const struct catalog *catalog, struct bytes request,
                                             struct err *e);
 
+struct tsdb;
+
 struct deletion {
     uint64_t index;           /* log index of the delete's entry */
     bool after_gaps;          /* earlier entries may be lost; see table_need_id() */
@@ -24,8 +26,7 @@ struct deletion {
 
 /* Applies a delete, and sets d->after and the fields that follow it. ERR_FULL: too many deletes
  * wait for a checkpoint. */
-MUST_CHECK enum err_code range_delete_apply(struct tombstones *t, const struct catalog *catalog,
-                                            struct bytes request, struct deletion *d,
-                                            struct err *e);
+MUST_CHECK enum err_code range_delete_apply(struct tsdb *db, struct bytes request,
+                                            struct deletion *d, struct err *e);
 
 #endif

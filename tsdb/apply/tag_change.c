@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/apply/row_insert.h"
+#include "tsdb/apply/waking.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/changes/change_capture.h"
 #include "tsdb/query/scan_protobuf.h"
@@ -72,6 +73,23 @@ static void set_tags(struct tsdb *db, struct series_set *set, struct series *s, 
     versions_discard(&db->versions, series_set_tags(set, s, index, tags), size, mem_free);
 }
 
+/* Returns the next matching series that is active or woken, or NULL. */
+static struct series *next_in_memory(struct series_search *search, size_t *woken_at)
+{
+    const struct scan_request *r = search->request;
+    const struct series_set *set = r->table->series;
+    if (series_search_next(search) != NULL) {
+        return series_set_at(set, series_search_position(search));
+    }
+    while (!r->empty && *woken_at < series_set_woken_count(set, UINT64_MAX)) {
+        struct series *s = series_set_woken(set, (*woken_at)++)->series;
+        if (scan_request_matches(r, s)) {
+            return s;
+        }
+    }
+    return NULL;
+}
+
 /* Calls 'visitor' for each matching series whose tags change. A NULL visitor makes it a dry run.
  * Returns the number of matching series, and sets *size to the growth of their tags in bytes. */
 static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
@@ -84,8 +102,8 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
     uint64_t found = 0;
     *size = 0;
     series_search_init_current(&search, &c->request);
-    while (series_search_next(&search) != NULL) {
-        struct series *s = series_set_at(set, series_search_position(&search));
+    size_t woken_at = 0;
+    for (struct series *s; (s = next_in_memory(&search, &woken_at)) != NULL;) {
         found++;
         if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
             *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
@@ -145,8 +163,10 @@ void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t i
     CHECK(code == ERR_OK);
     struct buf tags = {0};
     int64_t size = 0;
-    for (size_t i = 0; i < series_set_count(t->series); i++) {
-        struct series *s = series_set_at(t->series, i);
+    size_t active = series_set_count(t->series);
+    for (size_t i = 0; i < active + series_set_woken_count(t->series, index); i++) {
+        struct series *s = i < active ? series_set_at(t->series, i)
+                                      : series_set_woken(t->series, i - active)->series;
         if (tag_values_change(&unchanged, series_tags(s, UINT64_MAX), &tags)) {
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             set_tags(db, t->series, s, index, buf_bytes(&tags));
@@ -155,6 +175,91 @@ void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t i
     buf_deinit(&tags);
     tag_values_deinit(&unchanged);
     end_change(db, t->series, index, size);
+}
+
+/* --- ended series --- */
+
+/* Appends the change in the form of tsdb/ended/ended_retag.h. */
+static void put_retag(const struct change *c, uint64_t index, struct buf *out)
+{
+    const struct scan_request *r = &c->request;
+    struct buf tags = {0};
+    struct buf values = {0};
+    for (const struct scan_filter *f = r->filters; f < r->filters + r->filter_count; f++) {
+        buf_reset(&values);
+        for (size_t i = 0; i < f->count; i++) {
+            buf_put_blob(&values, f->any_of[i]);
+        }
+        tags_put(&tags, r->table->tags[f->position].id, buf_bytes(&values));
+    }
+    buf_put_varint(out, index);
+    buf_put_blob(out, buf_bytes(&tags));
+    buf_reset(&tags);
+    tag_values_put_assigned(&c->values, &tags);
+    buf_put_blob(out, buf_bytes(&tags));
+    (void)tag_values_change(&c->values, (struct bytes){0}, &tags);
+    buf_put_blob(out, buf_bytes(&tags));
+    buf_deinit(&tags);
+    buf_deinit(&values);
+}
+
+/* Leaves the change to the readers of the ended files at 'positions'. */
+static void retag_files(struct tsdb *db, const struct change *c, const struct id_list *positions,
+                        uint64_t index)
+{
+    const struct table *t = c->request.table;
+    struct ended_set *ended = ended_set_copy(series_set_ended(t->series));
+    for (size_t i = 0; i < positions->count; i++) {
+        struct ended_file *f = &ended->files[positions->items[i]];
+        put_retag(c, index, &f->retags);
+        f->stale_index = index < f->stale_index ? index : f->stale_index;
+    }
+    struct series_set *set =
+        series_set_edit(t->series, &(struct series_edit){.ended = ended, .retagged_index = index});
+    struct version v = versions_copy(&db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = catalog_with_table(db->versions.current->catalog, table_with_series(t, set));
+    versions_put(&db->versions, v);
+}
+
+/* Changes the matching ended series, and returns their number. It wakes at most as many as a series
+ * file holds.  */
+static uint64_t change_ended(struct tsdb *db, const struct change *c, uint64_t index)
+{
+    const struct table *t = c->request.table;
+    const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
+    int64_t wakes_left = settings_value(now.version->settings, SETTING_KEY_SERIES_PER_FILE);
+    struct ended_scan scan;
+    struct id_list files = {0};
+    struct buf tags = {0};
+    struct changed_ids ids = {UINT64_MAX, 0};
+    uint64_t found = 0;
+    int64_t size = 0;
+    ended_scan_init(&scan, &now, t, series_search_choice(&c->request));
+    while (ended_scan_next(&scan) != NULL) {
+        found += scan.woken == NULL ? 1 : 0;
+        if (scan.woken != NULL || !tag_values_change(&c->values, scan.record.tags, &tags)) {
+            continue;
+        }
+        change_capture_tags(db, t, scan.record.tags, buf_bytes(&tags));
+        add_id(&ids, scan.record.id);
+        if (wakes_left-- > 0) {
+            size += (int64_t)tags.size - (int64_t)scan.record.tags.size;
+            set_tags(db, t->series, waking_take(db, t, &scan, index), index, buf_bytes(&tags));
+        } else if (!id_list_has_between(&files, scan.file, scan.file)) {
+            id_list_add(&files, scan.file);
+        }
+    }
+    (void)!ended_scan_end(&scan, &db->ended_failure);
+    version_unpin(now.version);
+    rollup_note_tags(db, t->id, ids.first, ids.last, index);
+    end_change(db, t->series, index, size);
+    if (files.count > 0) {
+        retag_files(db, c, &files, index);
+    }
+    id_list_deinit(&files);
+    buf_deinit(&tags);
+    return found;
 }
 
 enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
@@ -174,6 +279,11 @@ enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t i
         (void)visit(db, &c, index, set_tags, &size);
         end_change(db, set, index, size);
     }
+    struct table *borrowed = table_ref(c.request.table); /* retag_files() replaces it */
+    if (code == ERR_OK && !c.request.empty && series_set_ended(borrowed->series) != NULL) {
+        *series += change_ended(db, &c, index);
+    }
     close_change(&c);
+    table_unref(borrowed);
     return code;
 }

@@ -9,8 +9,11 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "tsdb/catalog/ended_set.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/core/stable_array.h"
+
+#include <stdlib.h>
 
 _Static_assert(VGROUP_COUNT <= 8, "a series has three bits for its VGroup");
 
@@ -39,6 +42,10 @@ struct series_set {
     atomic_size_t count;
     atomic_size_t size;
     _Atomic(struct series_annex *) annexes;
+    struct ended_set *ended;
+    struct stable_array woken; /* struct woken_series */
+    struct index_map woken_by_key;
+    atomic_size_t woken_count;
 };
 
 struct series_set *series_set_new(void)
@@ -70,9 +77,9 @@ struct series_set *series_set_ref(struct series_set *s)
     return s;
 }
 
-static void unref_series(struct series *s)
+void series_unref(struct series *s)
 {
-    if (atomic_fetch_sub_explicit(&s->references, 1, memory_order_acq_rel) == 1) {
+    if (s != NULL && atomic_fetch_sub_explicit(&s->references, 1, memory_order_acq_rel) == 1) {
         mem_free(atomic_load_explicit(&s->changed, memory_order_relaxed));
         mem_free(s);
     }
@@ -89,8 +96,14 @@ void series_set_unref(struct series_set *s)
         return;
     }
     for (size_t i = 0; i < series_set_count(s); i++) {
-        unref_series(series_set_at(s, i));
+        series_unref(series_set_at(s, i));
     }
+    for (size_t i = 0; i < s->woken.count; i++) {
+        series_unref(series_set_woken(s, i)->series);
+    }
+    stable_array_deinit(&s->woken);
+    index_map_deinit(&s->woken_by_key);
+    ended_set_close(s->ended);
     for (struct series_annex *a = atomic_load(&s->annexes), *next = NULL; a != NULL; a = next) {
         next = a->next;
         a->type->close(a);
@@ -230,29 +243,83 @@ void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct b
     tag_index_prefetch(&s->by_primary_tag, key);
 }
 
+/* Appends the active series that stay and the sorted series of 'more', in the order of ids. */
+static void append_merged(struct series_set *to, const struct series_set *from,
+                          const struct series_edit *edit, struct series **more, size_t more_count)
+{
+    size_t total = series_set_count(from);
+    size_t removed = 0;
+    size_t at = 0;
+    CHECK(edit->removed_count <= total);
+    series_set_reserve(to, total - edit->removed_count + more_count);
+    for (size_t i = 0; i < total; i++) {
+        if (i + SERIES_PREFETCH_DISTANCE < total) {
+            const struct series *ahead = series_set_at(from, i + SERIES_PREFETCH_DISTANCE);
+            series_set_prefetch_new(to, ahead->hash, ahead->key);
+        }
+        while (at < more_count && more[at]->id < series_set_at(from, i)->id) {
+            append(to, more[at++]);
+        }
+        if (removed < edit->removed_count && edit->removed[removed] == i) {
+            removed++;
+        } else {
+            append(to, series_set_at(from, i));
+        }
+    }
+    CHECK(removed == edit->removed_count);
+    while (at < more_count) {
+        append(to, more[at++]);
+    }
+}
+
+static void mark_woken_dead(const struct series_set *s, struct ended_set *ended)
+{
+    struct id_list ids = {0};
+    CHECK(ended != NULL);
+    for (size_t i = 0; i < s->woken.count; i++) {
+        id_list_add(&ids, series_set_woken(s, i)->series->id);
+    }
+    id_list_sort(&ids);
+    (void)ended_set_mark_dead(ended, &ids, series_set_woken(s, 0)->index);
+    id_list_deinit(&ids);
+}
+
+struct series_set *series_set_edit(const struct series_set *s, const struct series_edit *edit)
+{
+    struct series_set *next = series_set_new_like(s);
+    next->removals++;
+    next->ended = edit->ended;
+    struct series **more = mem_array(s->woken.count + 1, sizeof(struct series *));
+    size_t count = 0;
+    for (size_t i = 0; i < s->woken.count; i++) {
+        const struct woken_series *w = series_set_woken(s, i);
+        if (edit->activates) {
+            more[count++] = w->series;
+        } else {
+            (void)atomic_fetch_add(&w->series->references, 1);
+            series_set_wake(next, w->series, w->index);
+        }
+    }
+    series_sort((void *)more, count);
+    append_merged(next, s, edit, more, count);
+    mem_free(more);
+    atomic_store(&next->retagged_index,
+                 edit->retagged_index != 0 ? edit->retagged_index : series_set_retagged_index(s));
+    if (count > 0) {
+        mark_woken_dead(s, next->ended);
+    }
+    if (next->ended != NULL && next->ended->count == 0 && next->woken.count == 0) {
+        ended_set_close(next->ended);
+        next->ended = NULL;
+    }
+    return next;
+}
+
 struct series_set *series_set_without(const struct series_set *s, const size_t *positions,
                                       size_t count)
 {
-    struct series_set *rest = series_set_new_like(s);
-    rest->removals++;
-    size_t total = series_set_count(s);
-    size_t removed = 0;
-    CHECK(count <= total);
-    series_set_reserve(rest, total - count);
-    for (size_t i = 0; i < total; i++) {
-        if (i + SERIES_PREFETCH_DISTANCE < total) {
-            const struct series *ahead = series_set_at(s, i + SERIES_PREFETCH_DISTANCE);
-            series_set_prefetch_new(rest, ahead->hash, ahead->key);
-        }
-        if (removed < count && positions[removed] == i) {
-            removed++;
-        } else {
-            append(rest, series_set_at(s, i));
-        }
-    }
-    CHECK(removed == count);
-    atomic_store(&rest->retagged_index, series_set_retagged_index(s));
-    return rest;
+    CHECK(s->ended == NULL);
+    return series_set_edit(s, &(struct series_edit){.removed = positions, .removed_count = count});
 }
 
 uint64_t series_set_removals(const struct series_set *s)
@@ -266,9 +333,25 @@ static bool has_key(const void *item, const void *key)
     return bytes_equal(series->key, *(const struct bytes *)key);
 }
 
+static bool has_woken_key(const void *item, const void *key)
+{
+    return has_key(((const struct woken_series *)item)->series, key);
+}
+
+struct series *series_set_find_at(const struct series_set *s, uint64_t hash, struct bytes key,
+                                  uint64_t index)
+{
+    struct series *active = index_map_find(&s->by_key, hash, has_key, &key);
+    if (active != NULL) {
+        return active->index_created <= index ? active : NULL;
+    }
+    const struct woken_series *w = index_map_find(&s->woken_by_key, hash, has_woken_key, &key);
+    return w != NULL && w->index <= index ? w->series : NULL;
+}
+
 struct series *series_set_find(const struct series_set *s, uint64_t hash, struct bytes key)
 {
-    return index_map_find(&s->by_key, hash, has_key, &key);
+    return series_set_find_at(s, hash, key, UINT64_MAX);
 }
 
 struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
@@ -383,7 +466,9 @@ uint64_t series_retagged_index(const struct series *s, uint64_t index)
 void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, struct bytes tags)
 {
     note_other_tags(set, series_set_position(set, s->id), tags, series_tags(s, UINT64_MAX));
-    atomic_store_explicit(&set->retagged_index, index, memory_order_relaxed);
+    if (index > series_set_retagged_index(set)) {
+        atomic_store_explicit(&set->retagged_index, index, memory_order_relaxed);
+    }
     struct changed_tags *t = mem_alloc(sizeof *t + tags.size);
     uint8_t *data = (uint8_t *)(t + 1);
     struct changed_tags *before = atomic_load_explicit(&s->changed, memory_order_relaxed);
@@ -481,4 +566,108 @@ bool tags_find(struct bytes tags, uint32_t id, struct bytes *value)
         }
     }
     return false;
+}
+
+/* --- ended and woken series --- */
+
+struct series *series_new(uint64_t id, uint64_t index_created, struct bytes key, struct bytes tags)
+{
+    CHECK(tags.size >= key.size);
+    struct series *s = make_series(key, tags);
+    s->id = id;
+    s->index_created = index_created;
+    s->hash = series_key_hash(key);
+    s->vgroup = series_vgroup(s->hash) & 7;
+    atomic_init(&s->references, 1);
+    return s;
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t x = (*(const struct series *const *)a)->id;
+    uint64_t y = (*(const struct series *const *)b)->id;
+    return x < y ? -1 : x > y;
+}
+
+void series_sort(const struct series **series, size_t count)
+{
+    if (count > 1) {
+        qsort(series, count, sizeof(struct series *), compare_ids);
+    }
+}
+
+const struct ended_set *series_set_ended(const struct series_set *s)
+{
+    return s->ended;
+}
+
+void series_set_put_ended(struct series_set *s, struct ended_set *ended)
+{
+    CHECK(s->ended == NULL);
+    CHECK(!s->is_ordinary);
+    s->ended = ended;
+}
+
+void series_set_wake(struct series_set *s, struct series *series, uint64_t index)
+{
+    CHECK(s->ended != NULL);
+    CHECK(series_set_find(s, series->hash, series->key) == NULL);
+    CHECK(series_set_woken_count(s, index) == s->woken.count);
+    struct woken_series *w = stable_array_append(&s->woken, sizeof *w);
+    *w = (struct woken_series){series, index};
+    atomic_store_explicit(&s->woken_count, s->woken.count, memory_order_release);
+    index_map_put(&s->woken_by_key, series->hash, w);
+    series_set_resize(s, (int64_t)(series->key.size + series_tags(series, UINT64_MAX).size));
+}
+
+size_t series_set_woken_count(const struct series_set *s, uint64_t index)
+{
+    size_t count = atomic_load_explicit(&s->woken_count, memory_order_acquire);
+    while (count > 0 && series_set_woken(s, count - 1)->index > index) {
+        count--;
+    }
+    return count;
+}
+
+const struct woken_series *series_set_woken(const struct series_set *s, size_t i)
+{
+    return stable_array_at(&s->woken, i, sizeof(struct woken_series));
+}
+
+bool series_set_may_have(const struct series_set *s, uint64_t hash, struct bytes key)
+{
+    bool may = series_set_find(s, hash, key) != NULL;
+    for (size_t i = 0; !may && s->ended != NULL && i < s->ended->count; i++) {
+        may = ended_head_may_have(s->ended->files[i].head, hash);
+    }
+    return may;
+}
+
+/* A woken series still has its live record, unless a salvage has lost the file. */
+size_t series_set_total(const struct series_set *s)
+{
+    size_t live = ended_set_live_count(s->ended);
+    size_t woken = series_set_woken_count(s, UINT64_MAX);
+    return series_set_count(s) + (live > woken ? live : woken);
+}
+
+uint64_t series_set_id_last(const struct series_set *s)
+{
+    size_t count = series_set_count(s);
+    uint64_t last = count > 0 ? series_set_at(s, count - 1)->id : 0;
+    for (size_t i = series_set_woken_count(s, UINT64_MAX); i-- > 0;) {
+        uint64_t id = series_set_woken(s, i)->series->id;
+        last = id > last ? id : last;
+    }
+    for (size_t i = 0; s->ended != NULL && i < s->ended->count; i++) {
+        uint64_t id = s->ended->files[i].head->bounds.id_last;
+        last = id > last ? id : last;
+    }
+    return last;
+}
+
+struct series *series_set_of_id(const struct series_set *s, uint64_t id)
+{
+    size_t at = series_set_position(s, id);
+    return at < series_set_count(s) && series_set_at(s, at)->id == id ? series_set_at(s, at) : NULL;
 }

@@ -12,7 +12,11 @@
  * and sees the tags as they were at V.
  *
  * A set only grows. To remove series, the apply lane makes a new set that shares the others with
- * the old one. Readers of an earlier state keep the old set. */
+ * the old one. Readers of an earlier state keep the old set.
+ *
+ * Counts and positions are those of the ACTIVE series. A table may also have ended series, which
+ * are in files, and woken ones, which are in memory but have no position yet (decision 58). A
+ * reader that must see them all uses tsdb/ended/series_cursor.h or loaded_series.h. */
 #ifndef TIDEMARK_TSDB_CATALOG_SERIES_H
 #define TIDEMARK_TSDB_CATALOG_SERIES_H
 
@@ -80,6 +84,7 @@ void series_set_unref(struct series_set *s); /* NULL is fine */
  * Apply lane only. */
 struct series *series_set_add(struct series_set *s, uint64_t id, uint64_t index, struct bytes key,
                               struct bytes tags);
+/* Finds an active or woken series. */
 struct series *series_set_find(const struct series_set *s, uint64_t hash, struct bytes key);
 /* Apply lane only. Makes room for 'count' series in all. */
 void series_set_reserve(struct series_set *s, size_t count);
@@ -104,6 +109,7 @@ struct tagged_series series_set_tagged(const struct series_set *s, uint64_t inde
 size_t series_set_value_count(const struct series_set *s, uint32_t tag);
 /* The number of series with a lower id, which is the position of that series if it is there. */
 size_t series_set_position(const struct series_set *s, uint64_t id);
+struct series *series_set_of_id(const struct series_set *s, uint64_t id); /* NULL: not active */
 /* The number of series that were created up to 'index'. They are the first ones. */
 size_t series_set_count_at(const struct series_set *s, uint64_t index);
 /* The index of the last change of tags; 0: none since the set was loaded. */
@@ -111,6 +117,48 @@ uint64_t series_set_retagged_index(const struct series_set *s);
 size_t series_set_count(const struct series_set *s);
 struct series *series_set_at(const struct series_set *s, size_t i); /* sorted by id */
 size_t series_set_size(const struct series_set *s);                 /* bytes of keys and tags */
+
+/* --- ended and woken series --- */
+
+struct ended_set;
+
+struct woken_series {
+    struct series *series;
+    uint64_t index; /* a reader of an earlier state takes the series from its ended file */
+};
+
+/* A series of a time-series table that is in no set. The caller owns one reference. */
+struct series *series_new(uint64_t id, uint64_t index_created, struct bytes key, struct bytes tags);
+void series_unref(struct series *s); /* NULL is fine */
+/* Sorts series by id. */
+void series_sort(const struct series **series, size_t count);
+
+const struct ended_set *series_set_ended(const struct series_set *s); /* NULL: all are active */
+/* Takes 'ended'. The set must not be shared yet. */
+void series_set_put_ended(struct series_set *s, struct ended_set *ended);
+/* Takes the reference to an ended series that a command needs. Apply lane only. */
+void series_set_wake(struct series_set *s, struct series *series, uint64_t index);
+/* The number of series that woke up to 'index'. They are the first ones. */
+size_t series_set_woken_count(const struct series_set *s, uint64_t index);
+const struct woken_series *series_set_woken(const struct series_set *s, size_t i);
+/* Like series_set_find(), for the series that were in memory after log index 'index'. */
+struct series *series_set_find_at(const struct series_set *s, uint64_t hash, struct bytes key,
+                                  uint64_t index);
+/* False: the table has no such series. True is rarely wrong. It reads no file. */
+bool series_set_may_have(const struct series_set *s, uint64_t hash, struct bytes key);
+size_t series_set_total(const struct series_set *s);     /* active, woken and ended series */
+uint64_t series_set_id_last(const struct series_set *s); /* no series of any kind has a higher id */
+
+struct series_edit {
+    const size_t *removed; /* ascending positions */
+    size_t removed_count;
+    bool activates;          /* the woken series become active, and their records dead (rule Y4) */
+    uint64_t retagged_index; /* 0: as before */
+    struct ended_set *ended; /* taken; may be NULL */
+};
+
+/* The general form of series_set_without(), for a table that has or gets ended series. */
+struct series_set *series_set_edit(const struct series_set *s, const struct series_edit *edit);
 
 /* Derived data that readers attach to a series set. It lives as long as the set. */
 struct series_annex {

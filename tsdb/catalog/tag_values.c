@@ -108,3 +108,12 @@ bool tag_values_change(const struct tag_values *v, struct bytes before, struct b
     }
     return !bytes_equal(before, buf_bytes(out));
 }
+
+void tag_values_put_assigned(const struct tag_values *v, struct buf *out)
+{
+    for (size_t i = 0; i < v->table->tag_count; i++) {
+        if (v->tags[i].given) {
+            tags_put(out, v->table->tags[i].id, (struct bytes){0});
+        }
+    }
+}

@@ -22,4 +22,7 @@ uint64_t tag_values_size(const struct tag_values *v);
 /* Sets 'out' to the encoded tags (series.h) after the change. False: they equal 'before'. */
 bool tag_values_change(const struct tag_values *v, struct bytes before, struct buf *out);
 
+/* Appends an encoded tag with an empty value for each tag that the change assigns. */
+void tag_values_put_assigned(const struct tag_values *v, struct buf *out);
+
 #endif

@@ -243,11 +243,17 @@ static void add_range(struct section *s, const struct series *series, int64_t fi
 
 static void add_matching(struct section *s, const struct scan_request *r)
 {
+    const struct tsdb_view now = view_of_current(versions_pin(&s->db->versions));
     struct series_search search;
+    struct ended_scan scan;
     series_search_init_current(&search, r);
-    for (const struct series *found; (found = series_search_next(&search)) != NULL;) {
+    ended_scan_init(&scan, &now, r->table, series_search_choice(r));
+    for (const struct series *found; (found = series_search_next(&search)) != NULL ||
+                                     (found = ended_scan_next(&scan)) != NULL;) {
         add_range(s, found, r->from, r->until);
     }
+    (void)!ended_scan_end(&scan, &s->db->ended_failure);
+    version_unpin(now.version);
     series_search_deinit(&search);
 }
 

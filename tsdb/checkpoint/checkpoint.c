@@ -228,19 +228,43 @@ static void remove_series(struct tsdb *db, struct freeze *f, struct bytes list)
     struct version v = versions_copy(&db->versions);
     catalog_unref(v.catalog);
     v.catalog = rest;
-    version_unpin(f->version);
     versions_put(&db->versions, v);
-    f->version = versions_pin(&db->versions);
     /* A removed series of a materialized view may have kept an empty source series alive. */
     if (f->version->rollups != NULL) {
         atomic_store_explicit(&db->emptied_index, f->index, memory_order_relaxed);
     }
-    uint64_t before = db->series_count;
+}
+
+static void count_removed(struct tsdb *db, const struct freeze *f, const struct catalog *before)
+{
+    uint64_t total = retirement_total(before);
+    uint64_t left = retirement_total(f->version->catalog);
     db_count_series(db);
-    (void)atomic_fetch_add(&db->series_removed, before - db->series_count);
-    log_info(db->log, "tsdb", "series-removed",
-             "index=%" PRIu64 " removed=%" PRIu64 " left=%" PRIu64, f->index,
-             before - db->series_count, db->series_count);
+    if (total > left) {
+        (void)atomic_fetch_add(&db->series_removed, total - left);
+        log_info(db->log, "tsdb", "series-removed",
+                 "index=%" PRIu64 " removed=%" PRIu64 " left=%" PRIu64, f->index, total - left,
+                 left);
+    }
+}
+
+/* Removes, retires and activates series. A merge needs the same series throughout (rule Y6). */
+static void change_series(struct tsdb *db, struct freeze *f, const struct checkpoint_order *order)
+{
+    struct version *before = f->version;
+    bool merges =
+        f->fate == MERGE_GOES_ON && !ended_is_weakened(db->weaken, ENDED_WEAKEN_MERGE_PAUSE);
+    remove_series(db, f, order->empty_series);
+    retirement_apply(db, order->retired_series, !merges && f->index > db->gaps_until);
+    f->version = versions_pin(&db->versions);
+    if (db->has_ended) {
+        retirement_init(&f->ended, before->catalog, f->version);
+    }
+    if (f->version->catalog != before->catalog) {
+        count_removed(db, f, before->catalog);
+    }
+    version_unpin(before);
+    versions_reap(&db->versions);
 }
 
 static void move_tier(struct tsdb *db, struct freeze *f, struct bytes steps)
@@ -291,10 +315,10 @@ void checkpoint_freeze(struct tsdb *db, const struct checkpoint_order *order)
     f->upgrade_index = db->part_format_index;
     find_gone(db, f);
     move_tier(db, f, order->tier_steps);
+    change_series(db, f, order);
     /* re-encode the tier state and the sections that change with every entry. */
     sections_update(db);
     buf_put_bytes(&f->sections, buf_bytes(&db->sections));
-    remove_series(db, f, order->empty_series);
     atomic_store(&db->frozen_index, f->index);
     if (f->fate != MERGE_GOES_ON) {
         atomic_store_explicit(&db->merge_index, 0, memory_order_release);
@@ -312,6 +336,7 @@ void checkpoint_drop(struct tsdb *db)
     }
     close_made(f);
     part_close(f->merged);
+    retirement_deinit(&f->ended);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         mem_free(f->gone[i]);
     }
@@ -428,9 +453,16 @@ static enum err_code write_parts(struct tsdb *db, struct freeze *f, uint64_t siz
 static enum err_code write_series(struct tsdb *db, struct freeze *f, uint64_t size_max,
                                   struct err *e)
 {
+    for (uint64_t before = f->progress.bytes_written; f->ended.written < f->ended.numbers.count;) {
+        enum err_code code =
+            retirement_write(&f->ended, db, f->version, &f->progress.bytes_written, e);
+        if (code != ERR_OK || f->progress.bytes_written - before >= size_max) {
+            return code;
+        }
+    }
     if (f->series == NULL) {
         const struct series_plan_state state = {f->version, f->index, tsdb_checkpoint_index(db),
-                                                f->series_id_next};
+                                                f->series_id_next, &f->ended.activated};
         f->series = series_plan_open(&state);
     }
     enum err_code code = ERR_OK;
@@ -498,7 +530,7 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct manifes
     struct part_list lists[VGROUP_COUNT];
     list_parts_then(db, f, lists);
     const struct tier_state *tier = tier_state_of(f->version);
-    size_t count = series_plan_count(f->series) + list_plan_count(f->lists);
+    size_t count = series_plan_count(f->series) + list_plan_count(f->lists) + f->ended.written;
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         count += lists[i].count;
     }
@@ -522,6 +554,9 @@ static void put_manifest(const struct tsdb *db, struct freeze *f, struct manifes
     for (size_t i = list_plan_count(f->lists); i-- > 0;) {
         const struct part *file = list_plan_file(f->lists, i);
         manifest_put_part(b, part_info(file), part_extents(file));
+    }
+    for (size_t i = f->ended.written; i-- > 0;) {
+        manifest_put_part(b, part_info(f->ended.files[i]), part_extents(f->ended.files[i]));
     }
     f->progress.parts_dropped = (unsigned)part_set_count(parts_before(f)) - f->progress.parts_kept;
     tombstones_encode(f->version->tombstones, b);
@@ -665,7 +700,8 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
     free_lists(lists);
     size_t series_count = series_plan_count(f->series);
     size_t list_count = list_plan_count(f->lists);
-    struct part **files = mem_array(series_count + list_count + 1, sizeof(struct part *));
+    struct part **files =
+        mem_array(series_count + list_count + f->ended.written + 1, sizeof(struct part *));
     for (size_t i = 0; i < series_count; i++) {
         files[i] = series_plan_file(f->series, series_count - 1 - i);
     }
@@ -674,6 +710,10 @@ static struct part_set *parts_after(const struct tsdb *db, const struct freeze *
         files[i] = list_plan_file(f->lists, list_count - 1 - i);
     }
     part_set_fill(s, PART_GROUP_LIST, files, list_count);
+    for (size_t i = 0; i < f->ended.written; i++) {
+        files[i] = f->ended.files[f->ended.written - 1 - i];
+    }
+    part_set_fill(s, PART_GROUP_ENDED, files, f->ended.written);
     mem_free(files);
     part_set_fill(s, PART_GROUP_PAGE, page_plan_files(f->pages), page_plan_count(f->pages));
     s->index = f->index;

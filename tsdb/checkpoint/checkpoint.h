@@ -19,6 +19,7 @@
 
 #include "tsdb/checkpoint/compaction_task.h"
 #include "tsdb/checkpoint/page_plan.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_plan.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tier/list_plan.h"
@@ -41,8 +42,9 @@ struct checkpoint_order {
     /* The merge to include unless 'merge_goes_on' is set; 0: any pending merge. */
     uint64_t merge_index;
     struct lost_parts lost;
-    struct bytes empty_series; /* encoded list of series to remove (series_removal.h) */
-    struct bytes tier_steps;   /* encoded changes of the tier state (tier_steps.h) */
+    struct bytes empty_series;   /* encoded list of series to remove (series_removal.h) */
+    struct bytes retired_series; /* encoded list of series to retire (retirement.h) */
+    struct bytes tier_steps;     /* encoded changes of the tier state (tier_steps.h) */
 };
 
 struct freeze {
@@ -68,6 +70,7 @@ struct freeze {
     unsigned vgroup;          /* the VGroup being written; lower ones are done */
     struct part_build *build; /* builds the part of 'vgroup'; NULL: not started */
     uint64_t rows_made;
+    struct retirement ended;
     struct series_plan *series;  /* NULL: not made yet */
     struct list_plan *lists;     /* NULL: not made yet */
     struct page_plan *pages;     /* NULL: the manifest is not encoded yet */

@@ -66,6 +66,9 @@ static void add_made(struct needed *n, const struct freeze *f)
             add_needed(n, part_info(f->made[i])->hash);
         }
     }
+    for (size_t i = 0; i < f->ended.written; i++) {
+        add_needed(n, part_info(f->ended.files[i])->hash);
+    }
     if (f->merged != NULL) {
         add_needed(n, part_info(f->merged)->hash);
     }

@@ -243,7 +243,8 @@ static bool may_list(const struct part_info *p, uint64_t index, bool is_paged)
     if (p->vgroup == PART_GROUP_PAGE) {
         return is_paged;
     }
-    return p->vgroup == PART_GROUP_SERIES || p->index_deletes <= index;
+    return p->vgroup == PART_GROUP_SERIES || p->vgroup == PART_GROUP_ENDED ||
+           p->index_deletes <= index;
 }
 
 static enum err_code decode_parts(struct cursor *in, bool is_paged, struct manifest *m,

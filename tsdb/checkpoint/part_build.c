@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/pages.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/ended_set.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/codec/bundle.h"
 #include "tsdb/query/series_span.h"
@@ -142,12 +143,57 @@ static struct series_run ids_in_parts(const struct part_content *c)
     return ids;
 }
 
+static bool may_have_rows(const struct part_content *c, const struct table *t,
+                          const struct ended_bounds *b)
+{
+    for (size_t i = 0; i < c->part_count; i++) {
+        const struct extent *x = extents_find(part_extents(c->parts[i]), t->id);
+        if (x != NULL && x->time_last >= b->time_first && x->time_first <= b->time_last) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Lists the woken and ended series of a table (rule Y5). Their ids are in memory. */
+static void list_ended(struct part_build *x, const struct table *t, struct series_run ids)
+{
+    const struct ended_set *ended = series_set_ended(t->series);
+    if (ended == NULL || ended_is_weakened(ended->weaken, ENDED_WEAKEN_MERGES)) {
+        return;
+    }
+    struct id_list woken = {0};
+    for (size_t i = series_set_woken_count(t->series, x->content.index); i-- > 0;) {
+        const struct series *s = series_set_woken(t->series, i)->series;
+        if (s->vgroup == x->info.vgroup) {
+            add_item(x, s->id, t, NULL);
+            id_list_add(&woken, s->id);
+        }
+    }
+    id_list_sort(&woken);
+    for (size_t i = 0; i < ended->count; i++) {
+        const struct ended_file *f = &ended->files[i];
+        if (f->head->bounds.id_last < ids.first ||
+            !may_have_rows(&x->content, t, &f->head->bounds)) {
+            continue;
+        }
+        for (struct ended_ids s = ended_ids_of(f); ended_ids_next(&s) && s.id <= ids.last;) {
+            if (s.vgroup == x->info.vgroup && s.id >= ids.first &&
+                !id_list_has_between(&woken, s.id, s.id)) {
+                add_item(x, s.id, t, NULL);
+            }
+        }
+    }
+    id_list_deinit(&woken);
+}
+
 static void list_all(struct part_build *x)
 {
     struct series_run ids = ids_in_parts(&x->content);
     const struct catalog *catalog = x->content.catalog;
     for (size_t i = 0; i < catalog_stored_count(catalog); i++) {
         const struct table *t = catalog_stored_table(catalog, i);
+        list_ended(x, t, ids);
         size_t count = series_set_count(t->series);
         for (size_t j = series_set_position(t->series, ids.first); j < count; j++) {
             const struct series *s = series_set_at(t->series, j);

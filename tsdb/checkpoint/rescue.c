@@ -206,6 +206,8 @@ static void count_rows(struct tsdb_rescued *out, const struct part_info *info, b
 {
     if (info->vgroup == PART_GROUP_SERIES) {
         out->series_dropped += kept ? 0 : info->row_count;
+    } else if (info->vgroup == PART_GROUP_ENDED) {
+        out->series_dropped += kept ? 0 : info->index_until - info->index_from + 1;
     } else if (info->vgroup == PART_GROUP_LIST) {
         out->cold_dropped += kept ? 0 : info->row_count;
     } else if (kept) {

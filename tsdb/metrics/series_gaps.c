@@ -117,6 +117,9 @@ static struct gap join(struct gap old, struct gap found)
 
 void series_gaps_note(struct series_gaps *g, size_t position)
 {
+    if (position == SERIES_GAPS_NO_POSITION) {
+        return;
+    }
     const struct version *v = g->view->version;
     uint64_t generation = generation_of(series_set_at(g->table->series, position));
     if (g->view->own != NULL || g->from > g->until ||

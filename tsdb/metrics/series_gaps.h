@@ -32,4 +32,7 @@ void series_gaps_note(struct series_gaps *g, size_t position);
  * many are left. It holds a lock meanwhile. */
 size_t series_gaps_filter(const struct series_gaps *g, uint32_t *positions, size_t count);
 
+/* The position of a series that is not active. It gets no gaps. */
+#define SERIES_GAPS_NO_POSITION UINT32_MAX
+
 #endif

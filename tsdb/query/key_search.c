@@ -152,6 +152,10 @@ static enum err_code make_request(const struct key_search *q, struct key_filters
         request->index = q->view->index;
         request->filters = f->tag_filters;
         request->filter_count = f->tag_count;
+        code = series_search_add_ended(q->view, request, e);
+    }
+    if (code != ERR_OK) {
+        scan_request_deinit(request);
     }
     return code;
 }

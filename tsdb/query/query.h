@@ -155,6 +155,8 @@ struct tsdb_query {
      * scan of the same view. The list must outlive the scan. */
     const struct series *const *series;
     size_t series_count;
+    bool
+        adds_ended; /* 'series' are active ones by ascending id, and the scan adds the ended ones */
     /* Not NULL: reads only these rows of an ordinary table, in this order, as far as they exist. Only
      * for plain rows in SCAN_BY_SERIES, without 'series'. The list must outlive the scan. */
     const int64_t *row_ids;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/row_fetch.h"
 #include "tsdb/state/db.h"
 #include "tsdb/view.h"
@@ -131,17 +132,14 @@ enum err_code row_lookup_find_id(struct row_lookup *l, int64_t row_id, struct fo
     return code;
 }
 
-static const struct series *find_series(const struct row_lookup *l, struct bytes key)
+enum err_code row_lookup_find_tags(const struct row_lookup *l, struct bytes key, struct bytes *tags,
+                                   bool *found, struct err *e)
 {
-    const struct series *s = series_set_find(l->table->series, series_key_hash(key), key);
-    return s != NULL && s->index_created <= l->view->index ? s : NULL;
-}
-
-bool row_lookup_find_tags(const struct row_lookup *l, struct bytes key, struct bytes *tags)
-{
-    const struct series *s = find_series(l, key);
+    const struct series *s = NULL;
+    enum err_code code = view_find_series(l->view, l->table, key, &s, e);
     *tags = s != NULL ? series_tags(s, l->view->index) : (struct bytes){0};
-    return s != NULL;
+    *found = s != NULL;
+    return code;
 }
 
 enum err_code row_lookup_find(struct row_lookup *l, struct bytes key, int64_t time,
@@ -152,9 +150,12 @@ enum err_code row_lookup_find(struct row_lookup *l, struct bytes key, int64_t ti
         return row_lookup_find_id(l, time, out, e);
     }
     *out = (struct found_row){0};
-    const struct series *s = find_series(l, key);
-    if (s == NULL) {
-        return ERR_OK;
+    const struct series *s = l->series;
+    if (s == NULL || !bytes_equal(s->key, key)) {
+        enum err_code code = view_find_series(l->view, l->table, key, &s, e);
+        if (s == NULL) {
+            return code;
+        }
     }
     if (s != l->series || time < l->first || time > l->last) {
         enum err_code code = read_from(l, s, time, last_time, e);

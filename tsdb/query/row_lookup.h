@@ -36,8 +36,9 @@ void row_lookup_close(struct row_lookup *l); /* NULL is fine */
  * ROW_LOOKUP_SIZE_MAX. */
 MUST_CHECK enum err_code row_lookup_find(struct row_lookup *l, struct bytes key, int64_t time,
                                          int64_t last_time, struct found_row *out, struct err *e);
-/* The tags of a series, which the view owns. False: it has no such series. */
-bool row_lookup_find_tags(const struct row_lookup *l, struct bytes key, struct bytes *tags);
+/* The tags of a series, which the view owns. Fails like view_find_series(). */
+MUST_CHECK enum err_code row_lookup_find_tags(const struct row_lookup *l, struct bytes key,
+                                              struct bytes *tags, bool *found, struct err *e);
 /* As row_lookup_find() for an ordinary table, where the row id alone decides. */
 MUST_CHECK enum err_code row_lookup_find_id(struct row_lookup *l, int64_t row_id,
                                             struct found_row *out, struct err *e);

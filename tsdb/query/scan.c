@@ -5,8 +5,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/query/ended_windows.h"
 #include "tsdb/query/group_scan.h"
 #include "tsdb/query/row_scan.h"
+#include "tsdb/query/series_search.h"
 #include "tsdb/query/time_scan.h"
 #include "tsdb/rollup/rollup_plan.h"
 
@@ -16,10 +18,32 @@ struct tsdb_scan {
     size_t batch_rows; /* value of the setting ts.scan.batch_size */
     bool started;      /* the first batch was returned */
     struct batch_builder builder;
-    struct row_scan *rows; /* exactly one of 'rows', 'times' and 'groups' is set */
+    const struct tsdb_view *view;
+    /* The next batch must first read ended files. Opening reads none, because the apply lane opens scans. */
+    bool waits;
+    struct ended_windows *windows; /* NULL: the scan has all its series at once */
+    struct row_scan *rows;         /* otherwise one of 'rows', 'times' and 'groups' is set */
     struct time_scan *times;
     struct group_scan *groups;
 };
+
+static enum err_code begin(struct tsdb_scan *s, const struct tsdb_view *v, bool adds_ended,
+                           struct err *e)
+{
+    enum err_code code = adds_ended ? series_search_add_ended(v, &s->request, e) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    s->waits = false;
+    if (s->request.aggregate_count > 0) {
+        s->groups = group_scan_open(v, &s->request);
+    } else if (s->request.order != SCAN_BY_SERIES) {
+        s->times = time_scan_open(v, &s->request);
+    } else {
+        s->rows = row_scan_open(v, &s->request);
+    }
+    return ERR_OK;
+}
 
 enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query *query,
                                    struct tsdb_scan **out, struct err *e)
@@ -38,12 +62,17 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
     s->request.index = v->index;
     batch_builder_init(&s->builder, &s->request);
     s->batch_rows = (size_t)settings_value(v->version->settings, SETTING_KEY_SCAN_BATCH_SIZE);
-    if (s->request.aggregate_count > 0) {
-        s->groups = group_scan_open(v, &s->request);
-    } else if (s->request.order != SCAN_BY_SERIES) {
-        s->times = time_scan_open(v, &s->request);
-    } else {
-        s->rows = row_scan_open(v, &s->request);
+    bool adds_ended = series_set_ended(s->request.table->series) != NULL &&
+                      (query->series == NULL || query->adds_ended);
+    s->view = v;
+    s->waits = adds_ended && series_search_reads_files(v, &s->request);
+    if (s->waits && ended_windows_suit(v, &s->request)) {
+        s->windows = ended_windows_open(v, &s->request);
+        adds_ended = false;
+    }
+    if (!s->waits || s->windows != NULL) {
+        code = begin(s, v, adds_ended, e);
+        CHECK(code == ERR_OK);
     }
     *out = s;
     return ERR_OK;
@@ -66,6 +95,7 @@ void tsdb_scan_close(struct tsdb_scan *s)
     }
     group_scan_close(s->groups);
     row_scan_close(s->rows);
+    ended_windows_close(s->windows);
     time_scan_close(s->times);
     batch_builder_deinit(&s->builder);
     if (!s->is_fork) {
@@ -85,8 +115,8 @@ struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s)
 bool tsdb_scan_is_long(const struct tsdb_scan *s)
 {
     const struct scan_request *r = &s->request;
-    return s->rows == NULL || r->predicate_count > 0 || r->count_only || r->newest ||
-           row_scan_is_long(s->rows);
+    return s->rows == NULL || s->windows != NULL || r->predicate_count > 0 || r->count_only ||
+           r->newest || row_scan_is_long(s->rows);
 }
 
 bool tsdb_scan_reads_parts(const struct tsdb_scan *s)
@@ -108,6 +138,9 @@ bool tsdb_scan_touches_cold(const struct tsdb_scan *s, const struct tsdb_view *v
 
 size_t tsdb_scan_size(const struct tsdb_scan *s)
 {
+    if (s->waits) {
+        return sizeof *s;
+    }
     if (s->rows != NULL) {
         return 0;
     }
@@ -127,7 +160,8 @@ enum err_code tsdb_scan_read_partition(struct tsdb_scan *s, size_t partition, st
 struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s)
 {
     const struct scan_request *r = &s->request;
-    bool divisible = s->rows != NULL && r->row_ids == NULL && r->limit == UINT64_MAX;
+    bool divisible =
+        s->rows != NULL && s->windows == NULL && r->row_ids == NULL && r->limit == UINT64_MAX;
     return divisible ? row_scan_progress(s->rows) : (struct scan_progress){0};
 }
 
@@ -155,6 +189,19 @@ void tsdb_scan_trim(struct tsdb_scan *s, size_t end)
     row_scan_trim(s->rows, end);
 }
 
+static enum err_code read_ended(struct tsdb_scan *s, struct err *e)
+{
+    if (s->windows == NULL) {
+        return begin(s, s->view, true, e);
+    }
+    group_scan_close(s->groups);
+    row_scan_close(s->rows);
+    s->groups = NULL;
+    s->rows = NULL;
+    enum err_code code = ended_windows_next(s->windows, e);
+    return code == ERR_OK ? begin(s, s->view, false, e) : code;
+}
+
 enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
                                    const struct scan_batch **out, struct err *e)
 {
@@ -166,9 +213,17 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
     s->builder.batch.first = !s->started;
     s->started = true;
     *out = &s->builder.batch;
-    if (s->groups != NULL) {
-        return group_scan_next(s->groups, max, size_max, &s->builder, e);
+    enum err_code code = s->waits ? read_ended(s, e) : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
     }
-    return s->times != NULL ? time_scan_next(s->times, max, size_max, &s->builder, e)
-                            : row_scan_next(s->rows, max, size_max, &s->builder, e);
+    if (s->groups != NULL) {
+        code = group_scan_next(s->groups, max, size_max, &s->builder, e);
+    } else {
+        code = s->times != NULL ? time_scan_next(s->times, max, size_max, &s->builder, e)
+                                : row_scan_next(s->rows, max, size_max, &s->builder, e);
+    }
+    s->waits =
+        code == ERR_OK && s->windows != NULL && ended_windows_take(s->windows, &s->builder.batch);
+    return code;
 }

@@ -63,6 +63,7 @@ struct scan_request {
     size_t thread_count;
     uint64_t rows_min;
     uint64_t rows_expected; /* at most the limit */
+    bool has_ended;         /* series_search_add_ended() has made 'series', whose ids ascend */
     /* Materialized views to read, set by the caller; NULL: read only rows. */
     struct rollup_plan *rollup;
     struct arena arena;

@@ -51,14 +51,29 @@ enum { SERIES_WORK = 16, BLOCK_WORK = 512 };
 /* A scan of large blocks starts to use the column cache only after this much work. */
 enum { UNCACHED_WORK = 16 * 1024 };
 
+static bool is_listed(const struct scan_request *r, uint64_t series_id)
+{
+    size_t low = 0;
+    size_t high = r->series_count;
+    while (high - low > 1) {
+        size_t middle = low + (high - low) / 2;
+        if (r->series[middle]->id <= series_id) {
+            low = middle;
+        } else {
+            high = middle;
+        }
+    }
+    return r->series[low]->id == series_id;
+}
+
 static bool wants_series(const void *context, uint64_t series_id)
 {
     const struct scan_request *r = context;
-    const struct series_set *set = r->table->series;
-    size_t at = series_set_position(set, series_id);
-    const struct series *s = at < series_set_count(set) ? series_set_at(set, at) : NULL;
-    return s != NULL && s->id == series_id && s->index_created <= r->index &&
-           scan_request_matches(r, s);
+    if (r->has_ended) {
+        return is_listed(r, series_id);
+    }
+    const struct series *s = series_set_of_id(r->table->series, series_id);
+    return s != NULL && s->index_created <= r->index && scan_request_matches(r, s);
 }
 
 static void prepare_blocks(struct series_reader *reader)
@@ -86,7 +101,7 @@ struct series_reader *series_reader_new(const struct tsdb_view *v, const struct 
     reader->request = r;
     reader->merge = row_merge_new(&range);
     row_merge_keep_last(reader->merge, v->last_rows);
-    if (!r->newest && r->series == NULL) {
+    if (!r->newest && (r->series == NULL || r->has_ended)) {
         row_merge_expect(reader->merge, wants_series, r);
     }
     if (r->count_only) {

@@ -7,6 +7,8 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/rollup/rollup_state.h"
 
 enum {
     FEW = 8,             /* the tag index is used if it selects at most one in this many series */
@@ -177,4 +179,102 @@ size_t series_search_position(const struct series_search *x)
     CHECK(x->request->series == NULL);
     CHECK(x->at > 0);
     return x->found != NULL ? x->found[x->at - 1] : x->at - 1;
+}
+
+/* --- series that are not active --- */
+
+static bool matches(const void *request, const struct series *s)
+{
+    return scan_request_matches(request, s);
+}
+
+struct series_choice series_search_choice(const struct scan_request *r)
+{
+    struct series_choice c = series_all();
+    c.matches = matches;
+    c.context = r;
+    for (const struct scan_filter *f = r->filters; f < r->filters + r->filter_count; f++) {
+        const struct tag *tag = &r->table->tags[f->position];
+        if (tag->primary && f->count > 0 && (c.value_count == 0 || tag->id < c.tag_id)) {
+            c.tag_id = tag->id;
+            c.values = f->any_of;
+            c.value_count = f->count;
+        }
+    }
+    return c;
+}
+
+/* A bucket that is not stored yet may start before the first time in the series' record. */
+struct series_choice series_search_times(const struct tsdb_view *v, const struct table *t,
+                                         int64_t from, int64_t until)
+{
+    const struct rollups *all = v->version->rollups;
+    int64_t width = 0;
+    for (size_t i = 0; i < rollups_count(all); i++) {
+        if (all->items[i]->source_id == t->id && all->items[i]->scale.width > width) {
+            width = all->items[i]->scale.width;
+        }
+    }
+    return series_between(from, until < INT64_MAX - width ? until + width : INT64_MAX);
+}
+
+static struct series_choice choose_for_rows(const struct tsdb_view *v, const struct scan_request *r)
+{
+    struct series_choice c = series_search_choice(r);
+    c.bounds = series_search_times(v, r->table, r->from, r->until).bounds;
+    return c;
+}
+
+bool series_search_reads_files(const struct tsdb_view *v, const struct scan_request *r)
+{
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, r->table, choose_for_rows(v, r));
+    bool reads = ended_scan_reads_files(&scan);
+    return ended_scan_end(&scan, NULL) == ERR_OK && reads;
+}
+
+static enum err_code list_ended(const struct tsdb_view *v, const struct scan_request *r,
+                                struct series_list *out, struct err *e)
+{
+    struct buf key = {0};
+    const struct series *s = NULL;
+    enum err_code code = scan_request_key(r, &key) && series_search_reads_files(v, r)
+                             ? view_find_series(v, r->table, buf_bytes(&key), &s, e)
+                             : view_list_ended(v, r->table, choose_for_rows(v, r), out, e);
+    if (s != NULL && series_set_of_id(r->table->series, s->id) == NULL) {
+        *out = (struct series_list){mem_dup(&s, sizeof(struct series *)), 1, 1};
+    }
+    buf_deinit(&key);
+    return code;
+}
+
+enum err_code series_search_add_ended(const struct tsdb_view *v, struct scan_request *r,
+                                      struct err *e)
+{
+    struct series_list ended = {0};
+    enum err_code code = r->empty || series_set_ended(r->table->series) == NULL
+                             ? ERR_OK
+                             : list_ended(v, r, &ended, e);
+    if (code == ERR_OK && ended.count > 0) {
+        struct series_search active;
+        series_search_init(&active, v, r);
+        const struct series **all =
+            arena_take(&r->arena, (active.end + ended.count) * sizeof(struct series *));
+        const struct series *s = series_search_next(&active);
+        size_t count = 0;
+        for (size_t at = 0; s != NULL || at < ended.count;) {
+            if (at < ended.count && (s == NULL || ended.items[at]->id < s->id)) {
+                all[count++] = ended.items[at++];
+            } else {
+                all[count++] = s;
+                s = series_search_next(&active);
+            }
+        }
+        series_search_deinit(&active);
+        r->series = all;
+        r->series_count = count;
+        r->has_ended = true;
+    }
+    mem_free(ended.items);
+    return code;
 }

@@ -8,6 +8,7 @@
 #ifndef TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
 #define TIDEMARK_TSDB_QUERY_SERIES_SEARCH_H
 
+#include "tsdb/ended/ended_scan.h"
 #include "tsdb/query/scan_request.h"
 #include "tsdb/view.h"
 
@@ -29,5 +30,19 @@ const struct series *series_search_next(struct series_search *x); /* returns NUL
 /* The position in the table's series of the one that series_search_next() returned last. Not for
  * a request with a list of series. */
 size_t series_search_position(const struct series_search *x);
+
+/* --- series that are not active --- */
+
+/* Chooses the series that match the request's tag filters, at any time. It borrows the request. */
+struct series_choice series_search_choice(const struct scan_request *r);
+/* Chooses the series of 't' with rows in the inclusive range, or with buckets that start in it. */
+struct series_choice series_search_times(const struct tsdb_view *v, const struct table *t,
+                                         int64_t from, int64_t until);
+/* Whether series_search_add_ended() has to read a file. */
+bool series_search_reads_files(const struct tsdb_view *v, const struct scan_request *r);
+/* If woken or ended series may have rows for the request, gives it a list of those and of its active
+ * series. Without that call, a search finds only active series. Fails like view_list_ended(). */
+MUST_CHECK enum err_code series_search_add_ended(const struct tsdb_view *v, struct scan_request *r,
+                                                 struct err *e);
 
 #endif

@@ -85,7 +85,8 @@ static void mark_verified(const struct part_set *parts, uint64_t index)
         for (size_t j = 0; j < parts->counts[i]; j++) {
             /* A series file's range consists of series ids, not log indexes, so it does not show
              * the file's age. */
-            if (i == PART_GROUP_SERIES || part_info(parts->items[i][j])->index_until <= index) {
+            if (i == PART_GROUP_SERIES || i == PART_GROUP_ENDED ||
+                part_info(parts->items[i][j])->index_until <= index) {
                 part_set_scrubbed(parts->items[i][j]);
             }
         }

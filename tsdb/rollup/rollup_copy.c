@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "tsdb/core/arena.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/rollup/rollup_compute.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -29,6 +30,7 @@ struct rollup_copy {
     size_t given;
     bool has_told_frozen;
     struct buf record;
+    struct err failure; /* of listing the series */
 };
 
 int64_t rollup_frozen_in(const struct tsdb_view *v, const struct table *view)
@@ -46,17 +48,19 @@ static void list_members(struct rollup_copy *x, const struct tsdb_view *v,
                          const struct rollup_tag_source *tags, size_t tag_count)
 {
     const struct table *source = catalog_table_of_id(v->version->catalog, x->definition->source_id);
-    x->count = view_series_count(v, source);
+    struct series_list all;
+    x->count = view_list_series(v, source, &all, &x->failure) == ERR_OK ? all.count : 0;
     x->members = arena_array(&x->arena, x->count + 1, sizeof *x->members);
     x->series = arena_array(&x->arena, x->count + 1, sizeof(struct series *));
     for (size_t i = 0; i < x->count; i++) {
-        const struct series *s = series_set_at(source->series, i);
+        const struct series *s = all.items[i];
         buf_reset(&x->record);
         rollup_record_put_tags(&x->record, series_tags(s, v->index), tags, tag_count);
         uint8_t *kept = arena_array(&x->arena, x->record.size, 1);
         memcpy(kept, x->record.data, x->record.size);
         x->members[i] = (struct member){s, bytes_of(kept, x->record.size)};
     }
+    mem_free(all.items);
     qsort(x->members, x->count, sizeof *x->members, compare_members);
     for (size_t i = 0; i < x->count; i++) {
         x->series[i] = x->members[i].series;
@@ -115,7 +119,9 @@ enum err_code rollup_copy_next(struct rollup_copy *x, struct bytes *record, bool
         return ERR_OK;
     }
     enum err_code code = ERR_OK;
-    if (!x->has_told_frozen) {
+    if (x->failure.code != ERR_OK) {
+        code = err_set(e, x->failure.code, "%s", x->failure.text);
+    } else if (!x->has_told_frozen) {
         x->has_told_frozen = true;
         rollup_record_begin(&x->record, x->definition, x->frozen);
         rollup_record_put_tags(&x->record, (struct bytes){0}, NULL, 0);

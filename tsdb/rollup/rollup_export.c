@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "tsdb/core/value.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
@@ -18,7 +19,7 @@ struct rollup_export {
     int64_t first;
     int64_t frozen;
     struct rollup_compute *compute;
-    size_t position;             /* position of the next series */
+    struct series_cursor *cursor;
     const struct series *series; /* the series whose buckets were computed last */
     int64_t reached;             /* last time that the computed buckets cover */
     size_t given;
@@ -117,6 +118,7 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
         x->frozen = s->frozen;
     }
     x->compute = rollup_compute_open(v, view, view->id, engine);
+    x->cursor = series_cursor_open(v, x->source, series_all());
     x->reached = INT64_MAX;
     for (size_t i = 0; i < x->source->tag_count; i++) {
         x->tags[i] = (struct rollup_tag_source){x->source->tags[i].name, &x->source->tags[i], NULL};
@@ -128,6 +130,7 @@ void rollup_export_close(struct rollup_export *x)
 {
     if (x != NULL) {
         rollup_compute_close(x->compute);
+        (void)!series_cursor_close(x->cursor, ERR_OK, NULL);
         buf_deinit(&x->record);
         mem_free(x);
     }
@@ -173,7 +176,11 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     enum err_code code = ERR_OK;
     bool is_given = x->given == rollup_compute_count(x->compute);
     bool series_ends = is_given && x->reached == INT64_MAX;
-    *done = series_ends && x->position == view_series_count(x->tsdb_view, x->source);
+    *done = series_ends && series_cursor_peek(x->cursor) == UINT64_MAX;
+    code = series_cursor_check(x->cursor, e);
+    if (code != ERR_OK) {
+        return code;
+    }
     buf_reset(&x->record);
     if (*done && !x->has_told_frozen && x->frozen > INT64_MIN && x->series != NULL) {
         begin_record(x);
@@ -184,7 +191,7 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     }
     if (is_given && !*done) {
         if (series_ends) {
-            x->series = series_set_at(x->source->series, x->position++);
+            x->series = series_cursor_next(x->cursor);
         }
         x->given = 0;
         code = compute_from(x, series_ends ? x->first : x->reached + 1, e);

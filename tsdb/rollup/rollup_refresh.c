@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/rollup_change.h"
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
@@ -19,6 +21,7 @@ _Static_assert(SLICE_SIZE + LIMIT_SERIES_KEY_SIZE_MAX + (16 * ROLLUP_WORDS_MAX) 
 
 struct refresher {
     const struct table *store;
+    const struct series_set *full; /* the source's series if they fill their budget; else NULL */
     struct bucket_scale scale;
     size_t word_count;
     struct rollup_compute *compute;
@@ -48,6 +51,9 @@ static void open_refresher(struct refresher *r, const struct tsdb_view *v,
         .compute = rollup_compute_open(v, view, s->parent_id, engine),
         .request = {.table = view->store, .from = INT64_MIN, .until = INT64_MAX},
     };
+    if (loaded_series_lack_room(v->loaded)) {
+        r->full = catalog_table_of_id(v->version->catalog, s->source_id)->series;
+    }
     dirty_times_init(&r->dirty, &s->marks);
     uint32_t *positions = arena_array(&r->request.arena, r->word_count, sizeof *positions);
     for (size_t i = 0; i < r->word_count; i++) {
@@ -191,6 +197,12 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     r->run_start = INT64_MIN;
     r->work += 1 + (r->dirty.marks.count / 8);
     enum err_code code = put_ranges(r, s, dirty_times_of(&r->dirty, s->id), time_last, e);
+    if (r->run.size > 0 && r->full != NULL && series_set_find(r->full, s->hash, s->key) == NULL &&
+        rollup_twin(r->store, s->id) == NULL) {
+        return err_set(e, ERR_FULL,
+                       "the first buckets of ended series wait until series take less "
+                       "than their memory budget: add memory, or drop the view");
+    }
     if (r->run.size > 0) {
         buf_put_blob(&r->series, s->key);
         buf_put_blob(&r->series, buf_bytes(&r->run));
@@ -199,47 +211,72 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     return code;
 }
 
-/* Ends a slice because the series at 'at' cannot be computed. A slice that has made progress ends
+/* Ends a slice because the series 's' cannot be computed. A slice that has made progress ends
  * before that series. Otherwise the slice fails and also covers the following series that fail, so
  * that the pass gets past them. */
-static enum err_code stop_at_failure(struct refresher *r, const struct table *source, size_t at,
-                                     size_t count, struct rollup_slice *slice)
+static enum err_code stop_at_failure(struct refresher *r, struct series_cursor *cursor,
+                                     const struct series *s, struct rollup_slice *slice)
 {
     slice->time_last = INT64_MAX;
     if (r->has_progress) {
-        slice->series_last = series_set_at(source->series, at)->id - 1;
+        slice->series_last = s->id - 1;
         return ERR_OK;
     }
     while (!r->has_progress) {
         struct err ignored;
-        slice->series_last = series_set_at(source->series, at++)->id;
-        if (at == count || is_full(r)) {
+        slice->series_last = s->id;
+        s = series_cursor_next(cursor);
+        if (s == NULL || is_full(r)) {
             break;
         }
-        (void)!put_series(r, series_set_at(source->series, at), &(int64_t){0}, &ignored);
+        (void)!put_series(r, s, &(int64_t){0}, &ignored);
     }
     return ERR_INVALID;
 }
 
-static enum err_code put_slice(struct refresher *r, const struct tsdb_view *v,
-                               const struct table *source, struct rollup_slice *slice,
-                               struct err *e)
+static bool is_marked(const void *marks, const struct ended_bounds *b)
 {
-    size_t count = view_series_count(v, source);
-    for (size_t at = series_set_position(source->series, slice->series_first); at < count;) {
-        const struct series *s = series_set_at(source->series, at++);
+    const struct rollup_marks *all = marks;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct rollup_mark *m = &all->items[i];
+        if (m->series_first <= b->id_last && m->series_last >= b->id_first &&
+            m->first <= b->time_last && m->last >= b->time_first) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Opens the source's series from 'id' on, without the ended ones that no mark concerns (rule Y8). */
+static struct series_cursor *open_series(const struct tsdb_view *v, const struct rollup_state *s,
+                                         uint64_t id)
+{
+    struct series_choice choice = series_all();
+    choice.overlaps = is_marked;
+    choice.context = &s->marks;
+    struct series_cursor *cursor =
+        series_cursor_open(v, catalog_table_of_id(v->version->catalog, s->source_id), choice);
+    series_cursor_seek(cursor, id);
+    return cursor;
+}
+
+static enum err_code put_slice(struct refresher *r, struct series_cursor *cursor,
+                               struct rollup_slice *slice, struct err *e)
+{
+    for (const struct series *s; (s = series_cursor_next(cursor)) != NULL;) {
         enum err_code code = put_series(r, s, &slice->time_last, e);
         if (code == ERR_INVALID) {
-            return stop_at_failure(r, source, at - 1, count, slice);
+            return stop_at_failure(r, cursor, s, slice);
         }
-        if (code != ERR_OK || slice->time_last < INT64_MAX || (at < count && is_full(r))) {
+        if (code != ERR_OK || slice->time_last < INT64_MAX ||
+            (is_full(r) && series_cursor_peek(cursor) != UINT64_MAX)) {
             slice->series_last = s->id;
             return code;
         }
         /* This series is clean, and so are all series up to the next mark. */
         if (r->dirty.ranges.count == 0) {
             uint64_t last = r->dirty.series_last;
-            at = last < UINT64_MAX ? series_set_position(source->series, last + 1) : count;
+            series_cursor_seek(cursor, last < UINT64_MAX ? last + 1 : last);
         }
     }
     return ERR_OK;
@@ -283,8 +320,8 @@ enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engin
     struct refresher r;
     struct rollup_slice slice = {pass->series_id, UINT64_MAX, INT64_MAX};
     open_refresher(&r, v, s, engine);
-    enum err_code code =
-        put_slice(&r, v, catalog_table_of_id(v->version->catalog, s->source_id), &slice, e);
+    struct series_cursor *cursor = open_series(v, s, slice.series_first);
+    enum err_code code = series_cursor_close(cursor, put_slice(&r, cursor, &slice, e), e);
     if (code == ERR_OK) {
         buf_put_varint(body, s->id);
         buf_put_varint(body, v->index);
@@ -309,7 +346,7 @@ enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v, struct rollup
 {
     const struct rollup_state *state = rollups_find(v->version->rollups, walk->view_id);
     CHECK(state != NULL);
-    const struct table *source = catalog_table_of_id(v->version->catalog, state->source_id);
+
     struct rollup_marks earlier = state->marks; /* the marks are sorted by log index */
     while (earlier.count > 0 && earlier.items[earlier.count - 1].index > walk->index) {
         earlier.count--;
@@ -319,10 +356,9 @@ enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v, struct rollup
     dirty_times_init(&awaited, &earlier);
     open_refresher(&r, v, state, engine);
     enum err_code code = ERR_OK;
-    size_t count = view_series_count(v, source);
-    size_t at = series_set_position(source->series, walk->series_id);
-    for (; at < count && body->size < SLICE_SIZE && !is_full(&r); at++) {
-        const struct series *s = series_set_at(source->series, at);
+    struct series_cursor *cursor = open_series(v, state, walk->series_id);
+    const struct series *s = NULL;
+    while ((s = series_cursor_next(cursor)) != NULL && body->size < SLICE_SIZE && !is_full(&r)) {
         if (dirty_times_of(&awaited, s->id)->count == 0) {
             continue;
         }
@@ -333,10 +369,10 @@ enum err_code rollup_refresh_find_stuck(const struct tsdb_view *v, struct rollup
         }
         rollup_change_put_key(body, s->key);
     }
-    walk->series_id = at < count ? series_set_at(source->series, at)->id : UINT64_MAX;
+    walk->series_id = s != NULL ? s->id : UINT64_MAX;
     close_refresher(&r);
     dirty_times_deinit(&awaited);
-    return code == ERR_INVALID ? ERR_OK : code;
+    return series_cursor_close(cursor, code == ERR_INVALID ? ERR_OK : code, e);
 }
 
 enum err_code rollup_refresh_read(struct bytes body, struct rollup_refresh *out, struct err *e)

@@ -45,6 +45,13 @@ static uint64_t count(struct growth *g, struct index_map *map, uint64_t hash, st
     return ++item->count;
 }
 
+/* Only the leader checks the budget, and it does so before the ended series have woken. */
+static bool is_new(const struct growth *g, const struct table *t, const struct write_series *s)
+{
+    return g->limits->budget_reached > 0 ? !series_set_may_have(t->series, s->hash, s->key)
+                                         : series_set_find(t->series, s->hash, s->key) == NULL;
+}
+
 static enum err_code check_write(struct growth *g, struct bytes request, struct err *e)
 {
     struct write_batch *w = &g->batch;
@@ -56,7 +63,7 @@ static enum err_code check_write(struct growth *g, struct bytes request, struct 
     uint64_t added = 0; /* series added to this table by all writes so far */
     for (size_t i = 0; i < w->series_count; i++) {
         const struct write_series *s = &w->series[i];
-        if (s->used && series_set_find(t->series, s->hash, s->key) == NULL &&
+        if (s->used && is_new(g, t, s) &&
             count(g, &g->series, s->hash, (struct item){t->id, s->key, 0}) == 1) {
             added = count(g, &g->tables, t->id, (struct item){.table_id = t->id});
         }

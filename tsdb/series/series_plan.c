@@ -68,6 +68,30 @@ static bool was_retagged(const struct series_plan *p, const struct series_set *s
     return false;
 }
 
+static uint64_t count_between(const struct series_plan *p, uint64_t id_first, uint64_t id_end)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < p->tables.table_count; i++) {
+        const struct series_set *set = p->tables.tables[i]->series;
+        count += series_set_position(set, id_end) - series_set_position(set, id_first);
+    }
+    return count;
+}
+
+/* Adds files for the activated series from 'first' to before 'end', which no old file covers. */
+static void add_gap_files(struct series_plan *p, uint64_t first, uint64_t end)
+{
+    const struct id_list *ids = p->state.activated;
+    while (id_list_has_between(ids, first, end - 1)) {
+        first = ids->items[id_list_position(ids, first)];
+        uint64_t next = end - first < p->count_max ? end : first + p->count_max;
+        add_file(p, (struct planned_file){.id_first = first,
+                                          .id_last = next - 1,
+                                          .count = count_between(p, first, next)});
+        first = next;
+    }
+}
+
 static void add_old_file(struct series_plan *p, struct part *part)
 {
     const struct part_info *info = part_info(part);
@@ -86,18 +110,12 @@ static void add_old_file(struct series_plan *p, struct part *part)
             changed = changed || was_retagged(p, t->series, first, end);
         }
     }
+    if (id_list_has_between(p->state.activated, file.id_first, file.id_last)) {
+        changed = true;
+        file.count = count_between(p, file.id_first, file.id_last + 1);
+    }
     file.kept = changed || file.count != info->row_count ? NULL : part;
     add_file(p, file);
-}
-
-static uint64_t count_between(const struct series_plan *p, uint64_t id_first, uint64_t id_end)
-{
-    uint64_t count = 0;
-    for (size_t i = 0; i < p->tables.table_count; i++) {
-        const struct series_set *set = p->tables.tables[i]->series;
-        count += series_set_position(set, id_end) - series_set_position(set, id_first);
-    }
-    return count;
 }
 
 static bool fit_in_manifest(const struct series_plan *p, uint64_t id_first)
@@ -171,7 +189,9 @@ struct series_plan *series_plan_open(const struct series_plan_state *state)
     p->count_max = (uint64_t)settings_value(v->settings, SETTING_KEY_SERIES_PER_FILE);
     p->count_max = p->count_max > least ? p->count_max : least;
     for (size_t i = v->parts->counts[PART_GROUP_SERIES]; i-- > 0;) {
-        add_old_file(p, v->parts->items[PART_GROUP_SERIES][i]);
+        struct part *file = v->parts->items[PART_GROUP_SERIES][i];
+        add_gap_files(p, series_plan_id_last(p) + 1, part_info(file)->index_from);
+        add_old_file(p, file);
     }
     add_new_files(p);
     skip_kept(p);

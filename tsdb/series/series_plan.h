@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides which series files (series_file.h) a checkpoint keeps, and writes the others.
  *
- * A file stays unless one of its series was removed or retagged. The newest series stay in the
+ * A file stays unless one of its series was removed, retired or retagged, or one is active again
+ * in its range. The newest series stay in the
  * manifest until there are enough for a file. Small neighbours are merged, so that the number of
  * files follows the number of series. The plan depends only on the replicated state. A corrupt file
  * is written again from memory, with the same bytes.
@@ -13,6 +14,7 @@
 #define TIDEMARK_TSDB_SERIES_SERIES_PLAN_H
 
 #include "tsdb/checkpoint/compaction_task.h"
+#include "tsdb/core/id_list.h"
 #include "tsdb/state/version.h"
 
 struct series_plan;
@@ -22,6 +24,7 @@ struct series_plan_state {
     uint64_t index;
     uint64_t index_before; /* index of the checkpoint that lists the version's files */
     uint64_t series_id_next;
+    const struct id_list *activated; /* old series that no series file has (retirement.h) */
 };
 
 struct series_plan *series_plan_open(const struct series_plan_state *state);

@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/ended_set.h"
 #include "tsdb/rollup/rollup_state.h"
 
 void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t *ids, size_t count,
@@ -81,6 +82,49 @@ static void read_runs(struct removal *r, const struct table *t, struct cursor *i
     }
 }
 
+/* Like read_runs(), for a table with ended series. Returns its new set, or NULL for malformed runs.
+ * The woken series become active first. A series that is still ended has not changed since the
+ * search, because any new row or bucket would have woken it. */
+static struct series_set *remove_with_ended(struct removal *r, const struct table *t,
+                                            struct cursor *in)
+{
+    struct cursor runs = *in;
+    struct id_list ids = {0};
+    id_list_decode(&ids, in, SERIES_REMOVAL_MAX);
+    if (in->bad) {
+        id_list_deinit(&ids);
+        return NULL;
+    }
+    struct series_edit edit = {.activates = true};
+    struct table *active = NULL;
+    if (series_set_woken_count(t->series, UINT64_MAX) > 0) {
+        edit.ended = ended_set_copy(series_set_ended(t->series));
+        active = table_with_series(t, series_set_edit(t->series, &edit));
+        t = active;
+    }
+    read_runs(r, t, &runs);
+    edit.removed = r->positions;
+    edit.removed_count = r->count;
+    edit.ended = ended_set_copy(series_set_ended(t->series));
+    (void)ended_set_mark_dead(edit.ended, &ids, r->index);
+    struct series_set *rest = series_set_edit(t->series, &edit);
+    table_unref(active);
+    id_list_deinit(&ids);
+    return rest;
+}
+
+/* Reads one table of the list. Returns its new set, or NULL if it keeps the old one. */
+static struct series_set *remove_from(struct removal *r, const struct table *t, struct cursor *in)
+{
+    if (t != NULL && series_set_ended(t->series) != NULL) {
+        return remove_with_ended(r, t, in);
+    }
+    read_runs(r, t, in);
+    return t != NULL && !in->bad && r->count > 0
+               ? series_set_without(t->series, r->positions, r->count)
+               : NULL;
+}
+
 struct catalog *series_removal_apply(const struct version *v, uint64_t checkpoint_index,
                                      struct bytes list)
 {
@@ -94,9 +138,8 @@ struct catalog *series_removal_apply(const struct version *v, uint64_t checkpoin
     while (!in.bad && in.size > 0) {
         const struct catalog *now = changed != NULL ? changed : catalog;
         const struct table *t = catalog_table_of_id(now, cursor_varint(&in));
-        read_runs(&r, t, &in);
-        if (t != NULL && !in.bad && r.count > 0) {
-            struct series_set *rest = series_set_without(t->series, r.positions, r.count);
+        struct series_set *rest = remove_from(&r, t, &in);
+        if (rest != NULL) {
             struct catalog *next = catalog_with_table(now, table_with_series(t, rest));
             catalog_unref(changed);
             changed = next;

@@ -18,6 +18,8 @@
 #include "base/bytes.h"
 #include "tsdb/state/version.h"
 
+enum { SERIES_REMOVAL_MAX = 4 * 1024 * 1024 }; /* series in one list */
+
 /* Appends one table, with as many of the ascending ids as keep 'out' below about size_max bytes. */
 void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t *ids, size_t count,
                               size_t size_max);

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/series/series_removal.h"
 #include "tsdb/state/db.h"
@@ -17,9 +18,9 @@
 enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
-    FIND_STEP = 4096,
+    FIND_STEP = 16384,
     /* A search stops after this many series, and a later search finds the rest. */
-    FOUND_MAX = 4 * 1024 * 1024,
+    FOUND_MAX = SERIES_REMOVAL_MAX,
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
 };
 
@@ -36,6 +37,7 @@ static const unsigned allowed[] = {
 struct found {
     uint64_t *table_ids;
     uint64_t *ids;
+    struct buf vgroups; /* a byte for each */
     size_t count;
     size_t table_capacity;
     size_t capacity;
@@ -84,6 +86,7 @@ static void free_found(struct found *f)
 {
     mem_free(f->table_ids);
     mem_free(f->ids);
+    buf_deinit(&f->vgroups);
     *f = (struct found){0};
 }
 
@@ -143,12 +146,14 @@ static bool is_empty(struct probe *p, const struct table *t, const struct series
            !rollups_have_twin(v->rollups, v->catalog, t->id, s->id) && !is_listed(p, t, s);
 }
 
-static void add_found(struct found *f, uint64_t table_id, uint64_t id)
+static void add_found(struct found *f, uint64_t table_id, const struct series *s)
 {
     f->table_ids = mem_grow(f->table_ids, &f->table_capacity, f->count + 1, sizeof(uint64_t));
     f->ids = mem_grow(f->ids, &f->capacity, f->count + 1, sizeof(uint64_t));
     f->table_ids[f->count] = table_id;
-    f->ids[f->count++] = id;
+    f->vgroups.size = f->count;
+    buf_put_u8(&f->vgroups, s->vgroup);
+    f->ids[f->count++] = s->id;
 }
 
 static void end_pass(struct series_sweep *s)
@@ -159,23 +164,36 @@ static void end_pass(struct series_sweep *s)
     }
 }
 
+/* Among many ended series, only those that expiry has reached are read, unless rows were deleted. */
+static struct series_choice choose(const struct series_sweep *s, const struct tsdb_view *v,
+                                   const struct table *t)
+{
+    bool takes_all = s->is_wanted ||
+                     ended_set_live_count(series_set_ended(t->series)) <= SWEEP_TABLE_SMALL ||
+                     tombstones_oldest(v->version->tombstones, t->id) != UINT64_MAX;
+    return series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
+}
+
 /* Returns whether the table is done. */
 static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
                          size_t *left)
 {
-    size_t end = view_series_count(p->view, t);
-    size_t at = series_set_position(t->series, s->series_id);
-    for (; *left > 0 && at < end && s->found.count < FOUND_MAX; at++, (*left)--) {
-        const struct series *series = series_set_at(t->series, at);
+    struct series_cursor *cursor = series_cursor_open(p->view, t, choose(s, p->view, t));
+    series_cursor_seek(cursor, s->series_id);
+    const struct series *series = series_cursor_next(cursor);
+    /* Stop at series newer than the search, or it might never end. */
+    for (; *left > 0 && series != NULL && series->index_created <= s->index &&
+           s->found.count < FOUND_MAX;
+         (*left)--) {
         s->series_id = series->id + 1;
-        if (series->index_created > s->index) {
-            return true; /* stop at series newer than the search, or it might never end */
-        }
         if (is_empty(p, t, series)) {
-            add_found(&s->found, t->id, series->id);
+            add_found(&s->found, t->id, series);
         }
+        series = series_cursor_next(cursor);
     }
-    return at >= end;
+    bool done = series == NULL || series->index_created > s->index;
+    p->failed |= series_cursor_close(cursor, ERR_OK, NULL) != ERR_OK;
+    return done;
 }
 
 static void search(struct series_sweep *s, struct probe *p, const struct compaction_rules *tables,
@@ -228,20 +246,72 @@ static const struct series *find_near(const struct series_set *set, uint64_t id,
     return *at < count && series_set_at(set, *at)->id == id ? series_set_at(set, *at) : NULL;
 }
 
+/* Those series of one table that were found empty, and are ended or woken now. */
+struct inactive {
+    const struct found *found;
+    size_t first; /* the entries of 'found' that this step confirms */
+    size_t end;
+    uint64_t table_id;
+    struct id_list ids;
+};
+
+static void list_inactive(struct inactive *x, const struct table *t, const struct ended_set *ended)
+{
+    struct id_list wanted = {0};
+    for (size_t i = x->first; i < x->end; i++) {
+        if (x->found->table_ids[i] == t->id) {
+            id_list_add(&wanted, x->found->ids[i]);
+        }
+    }
+    id_list_sort(&wanted);
+    x->table_id = t->id;
+    x->ids.count = 0;
+    for (size_t i = 0; i < ended->count; i++) {
+        const struct ended_bounds *b = &ended->files[i].head->bounds;
+        bool overlaps = id_list_has_between(&wanted, b->id_first, b->id_last);
+        for (struct ended_ids s = ended_ids_of(&ended->files[i]); overlaps && ended_ids_next(&s);) {
+            if (id_list_has_between(&wanted, s.id, s.id)) {
+                id_list_add(&x->ids, s.id);
+            }
+        }
+    }
+    id_list_sort(&x->ids);
+    id_list_deinit(&wanted);
+}
+
+static bool is_not_active(struct inactive *x, const struct table *t, uint64_t id)
+{
+    const struct ended_set *ended = series_set_ended(t->series);
+    if (ended != NULL && x->table_id != t->id) {
+        list_inactive(x, t, ended);
+    }
+    return ended != NULL && id_list_has_between(&x->ids, id, id);
+}
+
 static void confirm(struct series_sweep *s, struct probe *p, const struct compaction_rules *tables,
                     size_t left)
 {
     struct found *f = &s->found;
+    struct inactive live = {.found = f,
+                            .first = s->checked,
+                            .end = left < f->count - s->checked ? s->checked + left : f->count};
     size_t at = 0;
     for (; s->checked < f->count && left > 0; s->checked++, left--) {
         const struct table *t = compaction_rules_table(tables, f->table_ids[s->checked]);
         uint64_t id = f->ids[s->checked];
         const struct series *series = t == NULL ? NULL : find_near(t->series, id, &at);
+        unsigned vgroup = f->vgroups.data[s->checked];
+        const struct series ended = {.id = id, .vgroup = vgroup & 7};
+        if (series == NULL && t != NULL && is_not_active(&live, t, id)) {
+            series = &ended;
+        }
         if (series != NULL && is_empty(p, t, series)) {
+            f->vgroups.data[s->confirmed] = series->vgroup;
             f->table_ids[s->confirmed] = t->id;
             f->ids[s->confirmed++] = id;
         }
     }
+    id_list_deinit(&live.ids);
     if (s->checked == f->count) {
         f->count = s->confirmed;
         end_pass(s);
@@ -341,16 +411,19 @@ enum err_code series_sweep_find(const struct tsdb_view *v, const struct table *t
                                 uint64_t *id, bool *found, struct err *e)
 {
     struct probe p = {.view = v, .failure = e};
-    size_t end = series_set_count_at(t->series, index < v->index ? index : v->index);
-    size_t at = series_set_position(t->series, *id);
+    struct series_cursor *cursor = series_cursor_open(v, t, series_all());
+    series_cursor_seek(cursor, *id);
+    const struct series *s = series_cursor_next(cursor);
     *found = false;
-    for (size_t left = FIND_STEP; at < end && left > 0 && !p.failed; at++, left--) {
-        *found = is_empty(&p, t, series_set_at(t->series, at));
+    for (size_t left = FIND_STEP; s != NULL && s->index_created <= index && left > 0 && !p.failed;
+         left--) {
+        *found = is_empty(&p, t, s);
         if (*found) {
             break;
         }
+        s = series_cursor_next(cursor);
     }
     leave_table(&p);
-    *id = at < end ? series_set_at(t->series, at)->id : UINT64_MAX;
-    return p.failed ? e->code : ERR_OK;
+    *id = s != NULL && s->index_created <= index ? s->id : UINT64_MAX;
+    return series_cursor_close(cursor, p.failed ? e->code : ERR_OK, e);
 }

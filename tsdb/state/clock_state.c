@@ -60,7 +60,7 @@ static int64_t clear_cutoff(const void *clearing, const struct table *t)
     if (!clock_state_is_cutoff_ahead(t, c->now_ms)) {
         return t->time_floor;
     }
-    if (series_set_count(t->series) > 0) {
+    if (series_set_total(t->series) > 0) {
         struct tombstones *after = NULL;
         struct err e;
         if (tombstones_add_expired(*c->tombstones, t, c->index, &after, &e) != ERR_OK) {

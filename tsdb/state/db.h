@@ -76,6 +76,12 @@ struct tsdb {
     /* The last entry that demands the removal of all empty series. */
     _Atomic uint64_t sweep_wanted_index;
     _Atomic uint64_t frozen_index; /* index of the last checkpoint, even if it is not written yet */
+    atomic_bool has_ended;         /* some table has had ended series since the state was opened */
+    _Atomic uint64_t retired_index; /* the last checkpoint that took a list of retirement.h */
+    _Atomic uint64_t loaded_size;   /* bytes of the ended series that all views hold */
+    _Atomic uint64_t series_woken;
+    bool awaits_repair;       /* see tsdb_awaits_repair() */
+    struct err ended_failure; /* a read that failed in the middle of an entry (rule Y2) */
     uint64_t generation_next;
     atomic_size_t memory_size;
     atomic_size_t retained_size;

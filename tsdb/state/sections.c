@@ -9,6 +9,7 @@
 #include "tsdb/access/access_state.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/series/ended_section.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/clock_state.h"
 #include "tsdb/state/db.h"
@@ -130,8 +131,8 @@ static void encode_tier(const struct tsdb *db, struct buf *out)
     tier_section_encode(db->versions.current->tier, out);
 }
 
-/* Skips the section. tier_load() has read it earlier, because the set of parts depends on it. */
-static void decode_tier(struct tsdb *db, struct cursor *in)
+/* Skips a section that was read earlier, because loading it needs files. */
+static void skip(struct tsdb *db, struct cursor *in)
 {
     (void)db;
     (void)cursor_take(in, in->size);
@@ -148,10 +149,11 @@ static const struct codec codecs[SECTION_END] = {
     [SECTION_COUNTERS] = {"counters", encode_counters, decode_counters},
     [SECTION_LEASES] = {"leases", leases_encode, leases_decode},
     [SECTION_ROLLUPS] = {"rollups", encode_rollups, decode_rollups},
-    [SECTION_TIER] = {"tier", encode_tier, decode_tier},
+    [SECTION_TIER] = {"tier", encode_tier, skip},
     [SECTION_LIMITS] = {"limits", encode_limits, decode_limits},
     [SECTION_BACKUP] = {"backup", last_backup_encode, last_backup_decode},
     [SECTION_CLOCK] = {"clock", clock_state_encode, clock_state_decode},
+    [SECTION_ENDED] = {"ended", ended_section_encode, skip},
 };
 
 void sections_update(struct tsdb *db)
@@ -166,10 +168,10 @@ void sections_update(struct tsdb *db)
             buf_put_varint(&db->sections, section);
             buf_put_blob(&db->sections, buf_bytes(&body));
         }
-        /* Leave these three sections out of the state hash. Like the applied index, they describe
-         * positions in the log and not content. */
+        /* Leave these sections out of the state hash. They describe positions in the log, or where
+ * series are stored, and not content. */
         if (body.size > 0 && section != SECTION_COMMIT_TIME && section != SECTION_ARCHIVE &&
-            section != SECTION_BACKUP) {
+            section != SECTION_BACKUP && section != SECTION_ENDED) {
             buf_put_varint(&hashed, section);
             buf_put_blob(&hashed, buf_bytes(&body));
         }

@@ -39,6 +39,8 @@ enum section {
     SECTION_LIMITS, /* tsdb/access/access_state.h; cluster version 4 */
     SECTION_BACKUP, /* last_backup.h; cluster version 4, and not hashed */
     SECTION_CLOCK,  /* clock_state.h; cluster version 5 */
+    /* tsdb/series/ended_section.h; cluster version 5; current only in a checkpoint, and not hashed. */
+    SECTION_ENDED,
     SECTION_END
 };
 

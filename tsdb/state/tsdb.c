@@ -17,6 +17,7 @@
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/manifest.h"
+#include "tsdb/series/ended_section.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/db.h"
@@ -186,7 +187,8 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
     mem_free(missing.items);
     if (code == ERR_OK) {
         adopt(db, &m, parts, tier);
-        code = sections_load(db, buf_bytes(&m.sections), e);
+        code = ended_section_load(db, sections_find(buf_bytes(&m.sections), SECTION_ENDED), e);
+        code = code == ERR_OK ? sections_load(db, buf_bytes(&m.sections), e) : code;
     } else {
         part_set_unref(parts);
     }

@@ -108,3 +108,13 @@ uint64_t tsdb_series_removed(const struct tsdb *db)
 {
     return atomic_load_explicit(&db->series_removed, memory_order_relaxed);
 }
+
+uint64_t tsdb_series_woken(const struct tsdb *db)
+{
+    return atomic_load_explicit(&db->series_woken, memory_order_relaxed);
+}
+
+bool tsdb_awaits_repair(const struct tsdb *db)
+{
+    return db->awaits_repair;
+}

@@ -9,6 +9,7 @@
 #include "tsdb/core/index_map.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/leases.h"
+#include "tsdb/store/ended_file.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/undo_list.h"
 #include "tsdb/vacuum/vacuum_state.h"
@@ -42,6 +43,7 @@ void memory_unref(struct memory *m)
             memtable_close(m->tables[i]);
         }
         reservations_deinit(&m->reservations);
+        ended_image_close(m->ended);
         mem_free(m);
     }
 }

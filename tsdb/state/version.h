@@ -32,6 +32,7 @@ struct memory {
     uint64_t generation;
     struct memtable *tables[VGROUP_COUNT];
     struct reservations reservations;
+    struct ended_image *ended; /* frozen memory only: the ended files that its checkpoint writes */
 };
 
 /* The parts of each VGroup and of the other groups (part.h), newest first. */

@@ -9,6 +9,8 @@
 #include "tsdb/catalog/temporary_catalog.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/changes/slots.h"
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 
@@ -22,6 +24,7 @@ struct tsdb_view *tsdb_view_pin(struct tsdb *db)
     v->slots = change_log_slots(db);
     v->index = tsdb_applied_index(db);
     v->series_id_next = db->series_id_next;
+    v->loaded = db->has_ended ? loaded_series_open(db) : NULL;
     v->held_size = atomic_load_explicit(&db->held_size, memory_order_relaxed);
     v->sessions_hash = sessions_hash(db->sessions);
     v->nodes_hash = db->nodes_hash;
@@ -37,6 +40,7 @@ struct tsdb_view *view_pin_again(const struct tsdb_view *v)
     (void)atomic_fetch_add_explicit(&v->version->pins, 1, memory_order_relaxed);
     (void)atomic_fetch_add_explicit(&v->version->readers, 1, memory_order_relaxed);
     again->slots = v->slots != NULL ? mem_dup(v->slots, sizeof *v->slots) : NULL;
+    loaded_series_ref(v->loaded);
     return again;
 }
 
@@ -47,6 +51,7 @@ uint64_t tsdb_view_index(const struct tsdb_view *v)
 
 void tsdb_view_unpin(struct tsdb_view *v)
 {
+    loaded_series_unref(v->loaded);
     version_unpin_reader(v->version);
     mem_free(v->slots);
     mem_free(v);
@@ -75,6 +80,7 @@ void view_borrow(struct tsdb_view *v, struct version *version, const struct tsdb
                             .key_cache = from->key_cache,
                             .column_cache = from->column_cache,
                             .slots = from->slots,
+                            .loaded = from->loaded,
                             .index = from->index,
                             .own = from->own,
                             .own_index = from->own_index,
@@ -318,11 +324,12 @@ static enum err_code add_table(struct state_hash *h, const struct tsdb_view *v,
     struct row_merge *m = row_merge_new(&all);
     struct rows rows;
     rows_init(&rows, t, places, place_count);
-    size_t count = view_series_count(v, t);
+    struct series_cursor *cursor = series_cursor_open(v, t, series_all());
     enum err_code code = ERR_OK;
-    for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        code = add_series(h, v, series_set_at(t->series, i), m, &rows, e);
+    for (const struct series *s; code == ERR_OK && (s = series_cursor_next(cursor)) != NULL;) {
+        code = add_series(h, v, s, m, &rows, e);
     }
+    code = series_cursor_close(cursor, code, e);
     rows_deinit(&rows);
     row_merge_close(m);
     mem_free(places);

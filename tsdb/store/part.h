@@ -60,9 +60,15 @@ enum {
     PART_NAME_SIZE = 64,
 };
 
-/* A part belongs to a VGroup, or is a series file (series_file.h), a list file (cold_list.h) or a
- * page (manifest_page.h). Pages are the last group. */
-enum { PART_GROUP_SERIES = VGROUP_COUNT, PART_GROUP_LIST, PART_GROUP_PAGE, PART_GROUP_COUNT };
+/* A part belongs to a VGroup, or is a series file (series_file.h), a list file (cold_list.h), an
+ * ended file (ended_file.h) or a page (manifest_page.h). Pages are the last group. */
+enum {
+    PART_GROUP_SERIES = VGROUP_COUNT,
+    PART_GROUP_LIST,
+    PART_GROUP_ENDED,
+    PART_GROUP_PAGE,
+    PART_GROUP_COUNT
+};
 
 #define PART_MAGIC UINT32_C(0x54504d54) /* "TMPT" */
 

@@ -294,8 +294,8 @@ enum err_code tombstones_check_expired(const struct tombstones *t, struct err *e
 enum err_code tombstones_add_expired(struct tombstones *t, const struct table *table,
                                      uint64_t index, struct tombstones **after, struct err *e)
 {
-    size_t count = series_set_count(table->series);
-    CHECK(count > 0);
+    const struct series_set *set = table->series;
+    CHECK(series_set_total(set) > 0);
     CHECK(table->time_floor > INT64_MIN);
     *after = NULL;
     enum err_code code = tombstones_check_expired(t, e);
@@ -303,8 +303,8 @@ enum err_code tombstones_add_expired(struct tombstones *t, const struct table *t
         return code;
     }
     struct hidden expired = {index, INT64_MIN, table->time_floor - 1};
-    struct series_run all = {series_set_at(table->series, 0)->id,
-                             series_set_at(table->series, count - 1)->id};
+    struct series_run all = {series_set_ended(set) != NULL ? 1 : series_set_at(set, 0)->id,
+                             series_set_id_last(set)};
     *after = tombstones_with(t, table->id, &expired, &all, 1);
     return ERR_OK;
 }

@@ -8,6 +8,7 @@
 
 #include "base/mem.h"
 #include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/row_key.h"
 #include "tsdb/store/row_journal.h"
 #include "tsdb/transaction/row_compare.h"
@@ -57,16 +58,25 @@ static enum err_code check_rule(struct search *s, const struct table *t, struct 
     return err_set(e, ERR_STATE, "ts.dedup.rule has changed since the transaction's snapshot");
 }
 
-static struct target find_target(const struct search *s, const struct table *t, uint64_t hash,
-                                 struct bytes key)
+/* On the apply lane, the series that the steps name have woken. */
+static enum err_code find_target(const struct search *s, const struct table *t, uint64_t hash,
+                                 struct bytes key, struct target *out, struct err *e)
 {
     const struct table *former =
         s->before != NULL ? catalog_version(s->before->version->catalog, t) : NULL;
-    return (struct target){
+    *out = (struct target){
         .table = t,
-        .series = series_set_find(t->series, hash, key),
-        .former = former != NULL ? series_set_find(former->series, hash, key) : NULL,
-    };
+        .series =
+            series_set_find(s->now != NULL ? view_series_set(s->now, t) : t->series, hash, key),
+        .former = former != NULL ? series_set_find(former->series, hash, key) : NULL};
+    enum err_code code = ERR_OK;
+    if (out->series == NULL && s->now != NULL) {
+        code = view_find_series(s->now, t, key, &out->series, e);
+    }
+    if (code == ERR_OK && out->former == NULL && former != NULL) {
+        code = view_find_series(s->before, former, key, &out->former, e);
+    }
+    return code;
 }
 
 /* --- one series --- */
@@ -186,12 +196,67 @@ static enum err_code check_batch(struct search *s, const struct write_batch *w, 
             end++;
         }
         const struct write_series *series = &w->series[places[first].index];
-        struct target x = find_target(s, w->table, series->hash, series->key);
+        struct target x;
+        code = find_target(s, w->table, series->hash, series->key, &x, e);
         x.times = (struct hidden_list){places + first, end - first};
         x.inserts = inserts;
-        code = check_rows(s, &x, e);
+        code = code == ERR_OK ? check_rows(s, &x, e) : code;
     }
     mem_free(places);
+    return code;
+}
+
+static enum err_code check_key(struct search *s, const struct series_step *change,
+                               enum step_kind kind, struct bytes key, int64_t last, struct err *e)
+{
+    struct hidden range = {0, change->first, last};
+    struct target x;
+    enum err_code code = find_target(s, change->table, series_key_hash(key), key, &x, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    x.times = (struct hidden_list){&range, 1};
+    if (kind == STEP_DELETE) {
+        return check_rows(s, &x, e);
+    }
+    return has_new_tags(s, &x) ? conflict(s, change->table, "the tags of the same series", e)
+                               : ERR_OK;
+}
+
+/* Checking the rows of a series takes only its id, so this reads no ended file. */
+static enum err_code check_ended_ids(struct search *s, const struct series_step *change,
+                                     const struct ended_file *f, struct err *e)
+{
+    struct hidden range = {0, change->first, change->last};
+    enum err_code code = ERR_OK;
+    if (f->head->bounds.time_last < change->first || f->head->bounds.time_first > change->last) {
+        return ERR_OK;
+    }
+    for (struct ended_ids ids = ended_ids_of(f); code == ERR_OK && ended_ids_next(&ids);) {
+        const struct series series = {.id = ids.id, .vgroup = ids.vgroup & 7};
+        code =
+            check_rows(s, &(struct target){change->table, &series, &series, {&range, 1}, false}, e);
+    }
+    return code;
+}
+
+static enum err_code check_all_series(struct search *s, const struct series_step *change,
+                                      struct err *e)
+{
+    const struct series_set *set =
+        s->now != NULL ? view_series_set(s->now, change->table) : change->table->series;
+    const struct ended_set *ended = series_set_ended(set);
+    size_t active = series_set_count(set);
+    size_t count = active + series_set_woken_count(set, s->index);
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        const struct series *series =
+            i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
+        code = check_key(s, change, STEP_DELETE, series->key, change->last, e);
+    }
+    for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
+        code = check_ended_ids(s, change, &ended->files[i], e);
+    }
     return code;
 }
 
@@ -203,19 +268,14 @@ static enum err_code check_series(struct search *s, const struct step *step, str
         return code;
     }
     code = check_rule(s, change.table, e);
-    const struct series_set *set = change.table->series;
+
     bool truncates = change.first == INT64_MIN && change.last == INT64_MAX;
-    size_t count = change.all_series && !truncates ? series_set_count(set) : change.key_count;
+    if (code == ERR_OK && change.all_series && !truncates) {
+        code = check_all_series(s, &change, e);
+    }
+    size_t count = change.all_series ? 0 : change.key_count;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        struct bytes key = change.all_series ? series_set_at(set, i)->key : change.keys[i];
-        struct hidden range = {0, change.first, change.all_series ? change.last : change.lasts[i]};
-        struct target x = find_target(s, change.table, series_key_hash(key), key);
-        x.times = (struct hidden_list){&range, 1};
-        if (step->kind == STEP_DELETE) {
-            code = check_rows(s, &x, e);
-        } else if (has_new_tags(s, &x)) {
-            code = conflict(s, change.table, "the tags of the same series", e);
-        }
+        code = check_key(s, &change, step->kind, change.keys[i], change.lasts[i], e);
     }
     series_step_deinit(&change);
     return code;

@@ -8,8 +8,10 @@
 #include "proto/rollup_change.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/core/index_map.h"
+#include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/transaction/named_series.h"
 #include "tsdb/transaction/series_step.h"
 #include "tsdb/transaction/step_walk.h"
 #include "tsdb/view.h"
@@ -111,14 +113,35 @@ static void rest_on(struct overlay *o, const struct tsdb_view *snapshot)
     o->view.key_cache = snapshot->key_cache;
     o->view.column_cache = snapshot->column_cache;
     o->view.index = snapshot->index;
+    o->view.loaded = snapshot->loaded;
+}
+
+/* Gives the tables of a newer catalog the series that fit the snapshot's ended files. */
+static void take_older_series(struct overlay *o, struct table_range changed,
+                              const struct catalog *older)
+{
+    for (size_t i = changed.first; i < changed.end; i++) {
+        const struct table *t = catalog_table(o->shared, i);
+        const struct table *old = catalog_version(older, t);
+        bool has_ended = series_set_ended(t->series) != NULL ||
+                         (old != NULL && series_set_ended(old->series) != NULL);
+        if (has_ended && (old == NULL || old->series != t->series)) {
+            struct catalog *before = o->shared;
+            o->shared = catalog_with_table(
+                before,
+                table_with_series(t, old != NULL ? series_set_ref(old->series) : series_set_new()));
+            catalog_unref(before);
+        }
+    }
 }
 
 struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog)
 {
     const struct version *base = snapshot->version;
     struct overlay *o = mem_zalloc(sizeof *o);
-    o->shared = catalog_with_floors_in(catalog, catalog_changed_tables(catalog, base->catalog),
-                                       floor_for_snapshot, base);
+    struct table_range changed = catalog_changed_tables(catalog, base->catalog);
+    o->shared = catalog_with_floors_in(catalog, changed, floor_for_snapshot, base);
+    take_older_series(o, changed, base->catalog);
     o->version.catalog = catalog_ref(o->shared);
     o->is_movable = true;
     o->rows = memory_new(1, memtable_rule(base->active->tables[0]));
@@ -140,7 +163,9 @@ static bool lacks_series(const struct overlay *o, const struct tsdb_view *snapsh
         const struct table *t = catalog_table(own, i);
         const struct table *shared = catalog_version(o->shared, t);
         if (shared != NULL && shared->series != t->series &&
-            view_series_count(snapshot, shared) != view_series_count(o->snapshot, shared)) {
+            (view_series_count(snapshot, shared) != view_series_count(o->snapshot, shared) ||
+             series_set_woken_count(shared->series, snapshot->index) !=
+                 series_set_woken_count(shared->series, o->snapshot->index))) {
             return true;
         }
     }
@@ -198,6 +223,13 @@ static struct series *add_series(struct overlay *o, struct series_set *set, uint
     return series_set_add(set, id, o->view.index, key, tags);
 }
 
+static void add_woken(struct overlay *o, struct series_set *set, const struct series *s)
+{
+    struct bytes tags = series_tags(s, o->view.index);
+    o->copied_size += COPIED_SERIES_SIZE + s->key.size + tags.size;
+    series_set_wake(set, series_new(s->id, s->index_created, s->key, tags), o->view.index);
+}
+
 /* Returns the overlay's private copy of the table's series list, creating it on first use. */
 static struct series_set *private_series(struct overlay *o, const struct table *t)
 {
@@ -212,6 +244,12 @@ static struct series_set *private_series(struct overlay *o, const struct table *
     for (size_t i = 0; i < count; i++) {
         const struct series *s = series_set_at(current->series, i);
         (void)add_series(o, set, s->id, s->key, series_tags(s, o->view.index));
+    }
+    if (series_set_ended(current->series) != NULL) {
+        series_set_put_ended(set, ended_set_copy(series_set_ended(current->series)));
+    }
+    for (size_t i = 0, end = series_set_woken_count(current->series, o->view.index); i < end; i++) {
+        add_woken(o, set, series_set_woken(current->series, i)->series);
     }
     struct catalog *before = o->version.catalog;
     o->version.catalog = catalog_with_table(before, table_with_series(current, set));
@@ -420,6 +458,29 @@ static enum err_code next_step(struct overlay *o, struct cursor *steps, struct s
     return code;
 }
 
+/* Wakes an ended series in the overlay's private list, as applying the step will (rule Y1). */
+static enum err_code wake(void *overlay, const struct table *t, uint64_t hash, struct bytes key,
+                          struct err *e)
+{
+    struct overlay *o = overlay;
+    struct ended_scan scan;
+    ended_scan_init(&scan, &o->view, t, series_all());
+    const struct series *s = ended_scan_find(&scan, hash, key);
+    if (s != NULL) {
+        add_woken(o, private_series(o, t), s);
+    }
+    return ended_scan_end(&scan, e);
+}
+
+static enum err_code wake_named(struct overlay *o, const struct step *step, struct err *e)
+{
+    struct series_naming n = {.index = o->view.index, .visit = wake, .context = o};
+    struct catalog *borrowed = catalog_ref(o->version.catalog);
+    named_series_of_step(&n, borrowed, step);
+    catalog_unref(borrowed);
+    return n.failure.code == ERR_OK ? ERR_OK : err_set(e, n.failure.code, "%s", n.failure.text);
+}
+
 enum err_code overlay_add(struct overlay *o, struct bytes steps, struct err *e)
 {
     struct cursor c = cursor_of(steps);
@@ -427,6 +488,9 @@ enum err_code overlay_add(struct overlay *o, struct bytes steps, struct err *e)
     while (code == ERR_OK && c.size > 0) {
         struct step step;
         code = next_step(o, &c, &step, e);
+        if (code == ERR_OK && o->view.loaded != NULL && step_changes_rows(step.kind)) {
+            code = wake_named(o, &step, e);
+        }
         if (code == ERR_OK) {
             o->view.own_index++;
             /* The step borrows its table, which private_series() may replace. */

@@ -69,6 +69,8 @@ struct reading {
     size_t series_count;
     size_t row_count;
     bool lacks_series;
+    recall_key_visitor *visit; /* may be NULL */
+    void *context;
 };
 
 static void read_value(struct reading *r, size_t place)
@@ -151,6 +153,9 @@ static void read_all(struct reading *r)
 {
     for (; r->in.size > 0 && !r->in.bad; r->series_count++) {
         struct bytes key = cursor_blob(&r->in);
+        if (r->visit != NULL) {
+            r->visit(r->context, r->table, key);
+        }
         uint64_t hash = series_key_hash(key);
         struct series *series = series_set_find(r->table->series, hash, key);
         r->lacks_series |= series == NULL;
@@ -252,5 +257,17 @@ void recall_step_draft(const struct recall_step *s, struct row_tombstones_draft 
             row_tombstones_draft_add(out, marked, s->ranges[i].items[k].from,
                                      s->ranges[i].items[k].until);
         }
+    }
+}
+
+void recall_step_visit_keys(const struct catalog *catalog, struct bytes body,
+                            recall_key_visitor *visit, void *context)
+{
+    struct reading r = {.in = cursor_of(body), .visit = visit, .context = context};
+    r.table = find_table(catalog, cursor_varint(&r.in));
+    uint64_t version = cursor_varint(&r.in);
+    (void)cursor_varint(&r.in);
+    if (r.table != NULL && r.table->version == version) {
+        read_all(&r);
     }
 }

@@ -53,4 +53,10 @@ void recall_step_deinit(struct recall_step *s);
 /* Adds a row tombstone to 'out' for each time range of the step. */
 void recall_step_draft(const struct recall_step *s, struct row_tombstones_draft *out);
 
+typedef void recall_key_visitor(void *context, const struct table *t, struct bytes key);
+
+/* Calls 'visit' for the key of each series of an encoded step, as far as the step is valid. */
+void recall_step_visit_keys(const struct catalog *catalog, struct bytes body,
+                            recall_key_visitor *visit, void *context);
+
 #endif

@@ -4,6 +4,8 @@
 #include "tsdb/transaction/replaced_rows.h"
 
 #include "base/mem.h"
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/view.h"
 
 /* Work limits for one call of replaced_rows_find(): rows found, and comparisons of two parts for
@@ -33,6 +35,7 @@ struct time_reader {
 
 struct search {
     const struct tsdb_view *view;
+    const struct series_set *set;
     struct overlaps overlaps[VGROUP_COUNT];
     struct time_reader readers[2];
     struct wanted_rows *found;
@@ -111,6 +114,10 @@ static enum err_code compare(struct search *s, const struct series *series, cons
         int64_t time = a->rows.times[a->at];
         int64_t other = b->rows.times[b->at];
         if (time == other) {
+            code = view_keep_series(s->view, s->set, &series, e);
+            if (code != ERR_OK) {
+                return code;
+            }
             found->items =
                 mem_grow(found->items, &found->capacity, found->count + 1, sizeof *found->items);
             found->items[found->count++] = (struct wanted_row){series, time};
@@ -124,24 +131,28 @@ static enum err_code compare(struct search *s, const struct series *series, cons
 enum err_code replaced_rows_find(const struct tsdb_view *v, const struct table *t, uint64_t index,
                                  uint64_t *series_id, struct wanted_rows *out, struct err *e)
 {
-    struct search s = {.view = v, .found = out};
+    struct search s = {.view = v, .set = view_series_set(v, t), .found = out};
     bool replaces = table_has_row_ids(t) || table_traits(t)->replaces_duplicates;
-    size_t end = replaces && list_overlaps(&s, t->id, index) > 0 ? view_series_count(v, t) : 0;
-    size_t at = series_set_position(t->series, *series_id);
+    struct series_cursor *cursor = series_cursor_open(v, t, series_all());
+    series_cursor_seek(cursor,
+                       replaces && list_overlaps(&s, t->id, index) > 0 ? *series_id : UINT64_MAX);
     for (size_t i = 0; i < 2; i++) {
         s.readers[i].merge = row_merge_new(&(struct row_range){t, NULL, 0, INT64_MIN, INT64_MAX});
         rows_init(&s.readers[i].rows, t, NULL, 0);
     }
     enum err_code code = ERR_OK;
-    for (size_t count = 0;
-         code == ERR_OK && at < end && count < COMPARISONS_MAX && out->count < FOUND_MAX; at++) {
-        const struct series *series = series_set_at(t->series, at);
+    for (size_t count = 0; code == ERR_OK && count < COMPARISONS_MAX && out->count < FOUND_MAX;) {
+        const struct series *series = series_cursor_next(cursor);
+        if (series == NULL) {
+            break;
+        }
         const struct overlaps *all = &s.overlaps[series->vgroup];
         for (size_t i = 0; code == ERR_OK && i < all->count; i++, count++) {
             code = compare(&s, series, &all->items[i], e);
         }
     }
-    *series_id = at < end ? series_set_at(t->series, at)->id : UINT64_MAX;
+    *series_id = series_cursor_peek(cursor);
+    code = series_cursor_close(cursor, code, e);
     for (size_t i = 0; i < 2; i++) {
         row_merge_close(s.readers[i].merge);
         rows_deinit(&s.readers[i].rows);

@@ -103,7 +103,7 @@ struct tombstones *series_step_hide_all(const struct series_step *s, struct tomb
     CHECK(s->all_series);
     const struct hidden hidden = {index, s->first, s->last};
     const struct series_run all = {1, UINT64_MAX};
-    return series_set_count(s->table->series) == 0
+    return series_set_total(s->table->series) == 0
                ? tombstones_ref(t)
                : tombstones_with(t, s->table->id, &hidden, &all, 1);
 }

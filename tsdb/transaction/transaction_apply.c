@@ -290,7 +290,7 @@ static void apply_delete(struct progress *p, const struct series_step *change)
     }
     if (change->row_count == 0) {
         entry.series_count =
-            change->all_series ? series_set_count(change->table->series) : change->key_count;
+            change->all_series ? series_set_total(change->table->series) : change->key_count;
         entry.first = change->first;
         entry.last = change->last;
     }

@@ -110,7 +110,7 @@ static void add_write(struct estimate *x, struct bytes request)
     add_rows(x, t, o.column_count, unseen, o.row_count);
     x->series_count += unseen;
     /* Any series beyond the table's current series count must be new. */
-    size_t stored = series_set_count(t->series);
+    size_t stored = series_set_total(t->series);
     size_t beyond = x->series_count > stored ? x->series_count - stored : 0;
     x->size.rows += (beyond < unseen ? beyond : unseen) * NEW_SERIES_SIZE;
 }
@@ -124,7 +124,7 @@ static void add_update(struct estimate *x, const struct row_change *change)
         return;
     }
     size_t rows = change->row_count < UINT32_MAX ? change->row_count : UINT32_MAX;
-    size_t stored = series_set_count(t->series);
+    size_t stored = series_set_total(t->series);
     if (t->id != x->updated_table_id) {
         x->updated_table_id = t->id;
         x->updated_count = 0;

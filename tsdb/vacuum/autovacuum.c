@@ -35,7 +35,7 @@ static double estimate_uncounted(const struct version *v, const struct table *t,
             }
         }
     }
-    size_t all = series_set_count(t->series);
+    size_t all = series_set_total(t->series);
     return deletes->series_count >= all ? rows : rows * (double)deletes->series_count / (double)all;
 }
 

@@ -6,6 +6,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/series/retire_search.h"
 #include "tsdb/series/series_sweep.h"
 #include "tsdb/tsdb_series.h"
 
@@ -20,7 +21,8 @@ enum {
 struct sweep_job {
     struct job job;
     struct member *member;
-    struct series_sweep *sweep;
+    struct series_sweep *sweep; /* exactly one of these two is set */
+    struct retire_search *retiring;
     struct tsdb_view *view;
 };
 
@@ -28,14 +30,20 @@ static void end_step(struct sweep_job *j, bool go)
 {
     struct member *m = j->member;
     struct member_series *s = &m->series;
-    s->sweep = j->sweep;
-    s->step_running = false;
+    bool sweeps = j->sweep != NULL;
+    if (sweeps) {
+        s->sweep = j->sweep;
+        s->step_running = false;
+    } else {
+        s->retiring = j->retiring;
+        s->retiring_runs = false;
+    }
     member_view_closed(m);
     mem_free(j);
     if (!go) {
         return;
     }
-    if (s->began_ms != 0 && !series_sweep_goes_on(s->sweep, m->db)) {
+    if (sweeps && s->began_ms != 0 && !series_sweep_goes_on(s->sweep, m->db)) {
         bool is_urgent = s->near_limit || series_sweep_found(s->sweep, m->db) > 0;
         s->search_ms =
             m->now_ms + PAUSE_MIN_MS + (is_urgent ? 1 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
@@ -47,7 +55,11 @@ static void end_step(struct sweep_job *j, bool go)
 static void work_step(struct job *job)
 {
     struct sweep_job *j = (struct sweep_job *)job;
-    series_sweep_step(j->sweep, j->member->db, j->view, STEP_SERIES);
+    if (j->sweep != NULL) {
+        series_sweep_step(j->sweep, j->member->db, j->view, STEP_SERIES);
+    } else {
+        retire_search_step(j->retiring, j->member->db, j->view, STEP_SERIES);
+    }
     tsdb_view_unpin(j->view);
 }
 
@@ -96,6 +108,33 @@ static bool is_search_due(const struct member *m)
                                                       series_sweep_is_outgrown(s->sweep, m->db));
 }
 
+static void tick_retiring(struct member *m)
+{
+    struct member_series *s = &m->series;
+    if (s->retiring_runs) {
+        return;
+    }
+    if (s->retiring == NULL) {
+        s->retiring = retire_search_open();
+    }
+    if (!retire_search_goes_on(s->retiring, m->db)) {
+        uint64_t pause_ms =
+            s->near_limit && s->interval_ms > PAUSE_MIN_MS ? PAUSE_MIN_MS : s->interval_ms;
+        if ((s->retiring_ms != 0 && m->now_ms < s->retiring_ms + pause_ms) ||
+            !retire_search_may_find(s->retiring, m->db)) {
+            return;
+        }
+        s->retiring_ms = m->now_ms;
+    }
+    struct sweep_job *j = mem_zalloc(sizeof *j);
+    j->member = m;
+    j->retiring = s->retiring;
+    s->retiring = NULL;
+    s->retiring_runs = true;
+    member_view_opened(m);
+    member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+}
+
 void member_series_tick(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -104,17 +143,23 @@ void member_series_tick(struct member *m)
     }
     if (m->now_ms >= s->poll_ms) {
         s->poll_ms = m->now_ms + POLL_MS;
+        s->interval_ms = (uint64_t)tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_INTERVAL);
         tsdb_series_set_budget(m->db, member_memory_series_budget(m));
         s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
     }
     s->is_awaited = s->is_awaited && member_may_propose(m);
-    if (s->step_running || !member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
+    if (!member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
+        return;
+    }
+    tick_retiring(m);
+    if (s->step_running) {
         return;
     }
     if (s->sweep == NULL) {
         s->sweep = series_sweep_open();
     }
-    s->is_awaited = series_sweep_is_awaited(s->sweep, m->db);
+    s->is_awaited = series_sweep_is_awaited(s->sweep, m->db) ||
+                    (s->retiring != NULL && retire_search_is_urgent(s->retiring));
     if (series_sweep_goes_on(s->sweep, m->db)) {
         begin_step(m);
     } else if (is_search_due(m)) {
@@ -123,16 +168,33 @@ void member_series_tick(struct member *m)
     }
 }
 
+static bool has_empty(const struct member *m)
+{
+    return m->series.sweep != NULL && series_sweep_found(m->series.sweep, m->db) > 0;
+}
+
+static struct bytes retired_list(const struct member *m)
+{
+    return m->series.retiring != NULL ? retire_search_list(m->series.retiring, m->db)
+                                      : (struct bytes){0};
+}
+
 bool member_series_can_remove(const struct member *m)
 {
-    const struct series_sweep *sweep = m->series.sweep;
-    return sweep != NULL && m->db != NULL && series_sweep_found(sweep, m->db) > 0 &&
+    return m->db != NULL && (has_empty(m) || retired_list(m).size > 0) &&
            (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0);
 }
 
 void member_series_put_empty(const struct member *m, struct buf *checkpoint)
 {
-    if (member_series_can_remove(m)) {
+    if (!member_series_can_remove(m)) {
+        return;
+    }
+    struct bytes retired = retired_list(m);
+    if (retired.size > 0) {
+        wire_put_bytes(checkpoint, PB_CHECKPOINT_RETIRED_SERIES, retired);
+    }
+    if (has_empty(m)) {
         struct buf list = {0};
         series_sweep_put_list(m->series.sweep, &list);
         wire_put_bytes(checkpoint, PB_CHECKPOINT_EMPTY_SERIES, buf_bytes(&list));
@@ -143,6 +205,8 @@ void member_series_put_empty(const struct member *m, struct buf *checkpoint)
 void member_series_forget(struct member *m)
 {
     CHECK(!m->series.step_running);
+    CHECK(!m->series.retiring_runs);
+    retire_search_close(m->series.retiring);
     series_sweep_close(m->series.sweep);
     m->series = (struct member_series){0};
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Series housekeeping on the leader. It finds the empty series for the next checkpoint to remove
- * (tsdb/series/series_sweep.h), and tells the state the memory budget of the smallest voter. */
+ * (tsdb/series/series_sweep.h) and the ended ones for it to retire (retire_search.h).
+ * It also tells the state the memory budget of the smallest voter. */
 #ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
 #define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
 
@@ -10,6 +11,7 @@
 #include "base/bytes.h"
 
 struct member;
+struct retire_search;
 struct series_sweep;
 
 struct member_series {
@@ -21,12 +23,17 @@ struct member_series {
     uint64_t poll_ms;   /* when to look at the budget and the limits again */
     uint64_t began_ms;  /* when the current search began */
     uint64_t search_ms; /* the earliest time for a new search */
+    /* The search for ended series; NULL: none, or a running step owns it. */
+    struct retire_search *retiring;
+    bool retiring_runs;
+    uint64_t retiring_ms; /* when that search last began */
+    uint64_t interval_ms; /* ts.series.retire_interval */
 };
 
 void member_series_tick(struct member *m);
-/* Adds the empty series to the body of a CHECKPOINT command. */
+/* Adds the empty and the ended series to the body of a CHECKPOINT command. */
 void member_series_put_empty(const struct member *m, struct buf *checkpoint);
-/* Whether a checkpoint would remove series now. */
+/* Whether a checkpoint would remove or retire series now. */
 bool member_series_can_remove(const struct member *m);
 /* Drops the search for empty series when the tsdb is replaced or closed. No step may be running. */
 void member_series_forget(struct member *m);

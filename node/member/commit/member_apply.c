@@ -12,6 +12,7 @@
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "tsdb/tsdb_parsed.h"
+#include "tsdb/tsdb_series.h"
 
 /* A batch takes no more entries once it has this many bytes, because replies and reads wait for the
  * whole batch. */
@@ -20,6 +21,8 @@ enum { BATCH_SIZE_MAX = 8 * LIMIT_MIB };
 /* Applying an entry of this size takes milliseconds, so a read view is pinned for reads meanwhile.
  * Smaller entries get none: a view is cheap, but keeps rows from being replaced in place. */
 enum { LARGE_ENTRY_SIZE = 512 * LIMIT_KIB };
+
+enum { REPAIR_RETRY_MS = 100 };
 
 /* Entries being applied, and their results. */
 struct apply_batch {
@@ -39,6 +42,8 @@ struct apply_batch {
     struct err err;
     bool wait_copy; /* replies wait until the copy in the local WAL is synced */
     bool copy_metadata_only;
+    size_t waiting_count; /* so many of the last entries wait for the repair of an ended file */
+    bool is_cleared;      /* the queue was dropped after the batch had left it */
 };
 
 /* --- the queue --- */
@@ -61,6 +66,10 @@ void member_apply_clear(struct member *m)
 {
     struct entry_queue *q = &m->apply.queue;
     member_parse_clear(m);
+    m->apply.retry_ms = 0;
+    if (m->apply.batch != NULL) {
+        m->apply.batch->is_cleared = true;
+    }
     for (size_t i = q->head; i < q->count; i++) {
         entry_unref(q->items[i]);
     }
@@ -103,6 +112,7 @@ static void work_apply(struct job *job)
         switch (entry->type) {
         case ENTRY_COMMAND:
             b->code = tsdb_apply_parsed(db, &input, &b->results[i], &b->err);
+            b->waiting_count = tsdb_awaits_repair(db) ? b->count - i : 0;
             if (b->code == ERR_STATE &&
                 is_weakened(b->member->options.weaken, WEAKEN_CHECKPOINTS)) {
                 tsdb_apply_barrier(db, entry->index, entry->term);
@@ -345,12 +355,46 @@ static void end_applying(struct member *m, struct apply_batch *b)
     }
 }
 
+/* Returns the entries that wait for a repair to the front of the queue (rule Y2). */
+static void put_back(struct member *m, struct apply_batch *b)
+{
+    struct entry_queue *q = &m->apply.queue;
+    size_t count = b->waiting_count;
+    b->count -= count;
+    b->code = ERR_OK;
+    member_damage_seen(m);
+    if (b->is_cleared) {
+        for (size_t i = 0; i < count; i++) {
+            entry_unref(b->entries[b->count + i]);
+        }
+        m->apply.retry_ms = m->now_ms; /* the next tick takes the newer entries, if any */
+        return;
+    }
+    if (m->apply.retry_ms == 0) {
+        log_warn(m->log, "node", "apply-waits", "index=%" PRIu64 " reason=\"%s\"",
+                 b->entries[b->count]->index, b->err.text);
+    }
+    m->apply.retry_ms = m->now_ms + REPAIR_RETRY_MS;
+    member_parse_clear(m);
+    q->items = mem_grow(q->items, &q->capacity, q->count + count, sizeof *q->items);
+    memmove(q->items + q->head + count, q->items + q->head,
+            (q->count - q->head) * sizeof *q->items);
+    memcpy(q->items + q->head, b->entries + b->count, count * sizeof *q->items);
+    q->count += count;
+}
+
 static void done_apply(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
     struct member *m = b->member;
     end_applying(m, b);
     bool go = member_job_ended(m, job);
+    if (go && b->waiting_count > 0) {
+        put_back(m, b);
+        go = b->count > 0;
+    } else {
+        m->apply.retry_ms = 0;
+    }
     if (go && b->code != ERR_OK) {
         member_fail(m, "the state machine stopped after entry %" PRIu64 ": %s", m->applied_index,
                     b->err.text);
@@ -406,6 +450,8 @@ static struct apply_batch *new_batch(struct member *m)
     }
     b->next_free = NULL;
     b->wait_copy = false;
+    b->waiting_count = 0;
+    b->is_cleared = false;
     CHECK(b->count == 0);
     return b;
 }
@@ -481,7 +527,8 @@ static void start_batch(struct member *m)
 
 void member_apply_pump(struct member *m)
 {
-    if (member_apply_queued(m) == 0 || member_is_ending(m) || m->apply.is_held) {
+    if (member_apply_queued(m) == 0 || member_is_ending(m) || m->now_ms < m->apply.retry_ms ||
+        m->apply.is_held) {
         return;
     }
     if (m->apply.batch == NULL) {
@@ -489,6 +536,13 @@ void member_apply_pump(struct member *m)
     }
     if (m->apply.batch != NULL) {
         member_parse_ahead(m);
+    }
+}
+
+void member_apply_tick(struct member *m)
+{
+    if (m->apply.retry_ms != 0) {
+        member_apply_pump(m);
     }
 }
 

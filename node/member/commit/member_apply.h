@@ -34,12 +34,16 @@ struct member_apply {
     bool copy_skipped;  /* the last copy to the local WAL found the disk full */
     uint64_t cut_index; /* a batch ends with this entry; 0: none */
     bool is_held;       /* the next batch waits until the reads at cut_index are served */
+    /* When to try an entry again that needs an unreadable ended file (rule Y2); 0: none waits. */
+    uint64_t retry_ms;
 };
 
 /* Queues a committed entry for applying, and takes over the caller's reference. */
 void member_apply_push(struct member *m, struct entry *entry);
 /* Submits the next batch, if the lane is free. */
 void member_apply_pump(struct member *m);
+/* Tries the entry again that waits for a repair. */
+void member_apply_tick(struct member *m);
 /* A parse job has ended: submits the batch that waits for it, if any. */
 void member_apply_parsed(struct member *m, const struct parse_job *job);
 /* Ends a batch at 'index', so that a read that waits for it sees exactly that state. Replaces the

@@ -343,7 +343,8 @@ static const char *why_unavailable(const struct member *m)
 }
 
 /* Rejects a command early if applying it would certainly fail, so that it takes no log space. Apply
- * validates again (D4). Except for ERR_FULL, two cases are left to apply: a possible retry, whose
+ * validates again (D4). Except for ERR_FULL and ERR_UNAVAILABLE,
+ * two cases are left to apply: a possible retry, whose
  * first result apply knows, and any command that reaches a new leader before it has applied the
  * earlier entries. */
 static bool is_refused(struct member *m, const struct command *command, struct precheck *precheck,
@@ -351,7 +352,7 @@ static bool is_refused(struct member *m, const struct command *command, struct p
 {
     enum err_code code = tsdb_validate_parsed(m->db, command, precheck, load, e);
     bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
-    return code != ERR_OK && (is_certain || code == ERR_FULL);
+    return code != ERR_OK && (is_certain || code == ERR_FULL || code == ERR_UNAVAILABLE);
 }
 
 /* Refuses new rows once the manifest reaches 7/8 of its size limit. The manifest is one file with

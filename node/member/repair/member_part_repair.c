@@ -193,7 +193,7 @@ static void take_list(struct member *m, const struct part_job *j)
                       "part=%s vgroup=%u rows=%" PRIu64 " size=%" PRIu64, d->file.name,
                       vgroup_number(d->vgroup), d->row_count, d->file.size);
             /* A checkpoint rewrites a series file from memory. */
-            if (d->vgroup >= PART_GROUP_SERIES) {
+            if (d->vgroup >= PART_GROUP_SERIES && d->vgroup != PART_GROUP_ENDED) {
                 member_checkpoint_need(m, member_control(m)->checkpoint_index + 1);
             }
         }

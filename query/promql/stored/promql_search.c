@@ -6,8 +6,12 @@
 #include "promql/stored/promql_stored.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/functions/text/sql_chars.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/metrics/label_search.h"
+#include "tsdb/query/series_search.h"
 #include "tsdb/view.h"
+
+#include <stdlib.h>
 
 enum {
     STEP_SERIES = 256,
@@ -26,6 +30,7 @@ struct searcher {
     struct series_gaps gaps;
     bool uses_gaps;
     struct label_search candidates;
+    struct ended_scan ended;
     size_t places[METRIC_TAG_COUNT];
     /* Grouped by the tag that stores the matched label. */
     struct sql_list matchers[METRIC_TAG_COUNT];
@@ -40,6 +45,7 @@ static void release(void *searcher)
 {
     struct searcher *s = searcher;
     metric_labels_deinit(&s->labels);
+    (void)!ended_scan_end(&s->ended, NULL);
     label_search_reset(&s->candidates);
 }
 
@@ -156,6 +162,34 @@ static bool parse_labels(struct searcher *s, const struct bytes tags[METRIC_TAG_
     return false;
 }
 
+static bool adds_item(const struct promql_search *search, struct bytes labels)
+{
+    const struct promql_items *items = search->items;
+    for (struct metric_label label = {0}; promql_labels_next(&labels, &label);) {
+        if ((items->are_names || bytes_equal(label.name, items->name)) &&
+            items->lacks(search->self, items->are_names ? label.name : label.value)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Makes a matching ended series last. Returns false if the caller has no use for it. */
+static bool keep_ended(struct searcher *s, struct promql_stored *found)
+{
+    if (s->search->items != NULL && !adds_item(s->search, found->labels)) {
+        return false;
+    }
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    if (view_keep_series(s->gaps.view, s->gaps.table->series, &found->series, &e) != ERR_OK) {
+        sql_fail_with(s->search->context, &e);
+    }
+    sql_guard_resume(was_paused);
+    promql_check(s->search->context);
+    return true;
+}
+
 static void examine(struct searcher *s, const struct series *series, uint32_t position)
 {
     struct bytes tags[METRIC_TAG_COUNT] = {0};
@@ -177,7 +211,9 @@ static void examine(struct searcher *s, const struct series *series, uint32_t po
             return;
         }
     }
-    s->search->visit(s->search->self, &found);
+    if (position != SERIES_GAPS_NO_POSITION || keep_ended(s, &found)) {
+        s->search->visit(s->search->self, &found);
+    }
 }
 
 /* Tests up to STEP_SERIES candidates, starting at 'first'. */
@@ -383,6 +419,37 @@ static bool list_items(struct searcher *s)
 
 /* --- the search --- */
 
+/* Tests the woken series, and the ended ones of the period. One metric is one range of a file. */
+static void examine_ended(struct searcher *s)
+{
+    const struct series_gaps *g = &s->gaps;
+    struct series_choice choice = series_search_times(g->view, g->table, g->from, g->until);
+    choice.tag_id = g->table->tags[s->places[METRIC_TAG_NAME]].id;
+    for (uint32_t i = 0; i < s->matchers[METRIC_TAG_NAME].count; i++) {
+        const struct promql_matcher *m = s->matchers[METRIC_TAG_NAME].items[i];
+        if (is_list(m)) {
+            choice.values = m->values;
+            choice.value_count = m->value_count;
+        }
+    }
+    bool was_paused = sql_guard_pause();
+    ended_scan_init(&s->ended, g->view, g->table, choice);
+    for (const struct series *series; (series = ended_scan_next(&s->ended)) != NULL;) {
+        sql_guard_resume(was_paused);
+        sql_charge(SQL_WORK_STEP);
+        examine(s, series, SERIES_GAPS_NO_POSITION);
+        memset(s->last, 0, sizeof s->last); /* the values point into the scan's page */
+        sql_arena_reset(&s->scratch);
+        was_paused = sql_guard_pause();
+    }
+    struct err e;
+    if (ended_scan_end(&s->ended, &e) != ERR_OK) {
+        sql_fail_with(s->search->context, &e);
+    }
+    sql_guard_resume(was_paused);
+    promql_check(s->search->context);
+}
+
 static void search_table(struct searcher *s, const struct table *t)
 {
     const struct promql_search *search = s->search;
@@ -395,6 +462,9 @@ static void search_table(struct searcher *s, const struct table *t)
     /* With frozen buckets, a series without rows in the period may still have samples, so it cannot
      * be skipped. */
     s->uses_gaps = s->table != PROMQL_FLOATS || !promql_has_frozen(c, t, search->period);
+    if (series_set_ended(t->series) != NULL) {
+        examine_ended(s);
+    }
     label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
     if (search->items != NULL && search->matchers.count == 0 && list_items(s)) {
         return;
@@ -433,6 +503,7 @@ struct selection {
     struct sql_arena *arena;
     struct sql_list all;
     bool may_have_twins;
+    bool has_ended;
 };
 
 static void add_to_selection(void *self, const struct promql_stored *found)
@@ -443,7 +514,18 @@ static void add_to_selection(void *self, const struct promql_stored *found)
     stored->labels = promql_copy(s->arena, found->labels);
     sql_list_add(s->arena, &s->all, stored);
     const struct promql_stored *first = s->all.items[0];
+    s->has_ended |= found->position == SERIES_GAPS_NO_POSITION;
     s->may_have_twins |= !found->is_plain || found->table != first->table;
+}
+
+static int compare_ages(const void *a, const void *b)
+{
+    const struct promql_stored *x = *(void *const *)a;
+    const struct promql_stored *y = *(void *const *)b;
+    if (x->table != y->table) {
+        return x->table < y->table ? -1 : 1;
+    }
+    return x->series->id < y->series->id ? -1 : x->series->id > y->series->id;
 }
 
 static void link_twins(struct sql_context *c, struct sql_list *all)
@@ -487,6 +569,9 @@ struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
     struct selection s = {.arena = a};
     promql_search(
         &(struct promql_search){a->context, matchers, period, add_to_selection, &s, NULL});
+    if (s.has_ended) {
+        qsort(s.all.items, s.all.count, sizeof(void *), compare_ages);
+    }
     if (s.may_have_twins) {
         link_twins(a->context, &s.all);
     }

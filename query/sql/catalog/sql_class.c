@@ -340,9 +340,11 @@ static struct sql_table_size size_in_memory(struct sql_context *c, const struct 
 {
     struct sql_table_size sum = {0};
     const struct tsdb_view *v = c->view != NULL ? view_of_table(c->view, &t) : NULL;
-    size_t count = v != NULL ? view_series_count(v, t) : 0;
+    size_t active = v != NULL ? view_series_count(v, t) : 0;
+    size_t count = v != NULL ? active + series_set_woken_count(t->series, v->index) : 0;
     for (size_t i = 0; i < count && (i % SQL_LIMIT_BATCH_ROWS != 0 || sql_continue(c)); i++) {
-        const struct series *s = series_set_at(t->series, i);
+        const struct series *s = i < active ? series_set_at(t->series, i)
+                                            : series_set_woken(t->series, i - active)->series;
         add_memory(table_is_temporary(t) ? v->own : NULL, s, v->own_index, &sum);
         add_memory(v->version->active, s, v->index, &sum);
         add_memory(v->version->frozen, s, v->index, &sum);

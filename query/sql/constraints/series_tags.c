@@ -35,7 +35,8 @@ static void take_first_tags(struct write_batch *w)
 
 /* Replaces the tags of the batch's series by their stored tags. Returns whether all series exist in
  * the view. */
-static bool take_stored_tags(const struct tsdb_view *view, struct write_batch *w)
+static bool take_stored_tags(struct sql_context *c, const struct tsdb_view *view,
+                             struct write_batch *w)
 {
     const struct table *table = catalog_table_of_id(sql_view_catalog(view), w->table->id);
     if (table == NULL || table->version != w->table->version) {
@@ -45,7 +46,13 @@ static bool take_stored_tags(const struct tsdb_view *view, struct write_batch *w
     bool has_all = true;
     for (size_t i = 0; i < w->series_count; i++) {
         struct bytes tags;
-        if (row_lookup_find_tags(lookup, w->series[i].key, &tags)) {
+        bool found = false;
+        struct err e;
+        if (row_lookup_find_tags(lookup, w->series[i].key, &tags, &found, &e) != ERR_OK) {
+            sql_fail_with(c, &e);
+            break;
+        }
+        if (found) {
             w->series[i].tags = arena_copy(&w->arena, tags);
         } else {
             has_all = false;
@@ -69,7 +76,7 @@ void sql_take_series_tags(struct sql_transaction *t, struct sql_context *c, stru
         if (now == NULL) {
             return;
         }
-        bool has_all = take_stored_tags(now, w);
+        bool has_all = take_stored_tags(c, now, w);
         t->backend->unpin(t->backend->self, now);
         if (has_all || t->steps.size == 0 || !has_own_view) {
             return;
@@ -78,7 +85,7 @@ void sql_take_series_tags(struct sql_transaction *t, struct sql_context *c, stru
     struct tsdb_view *own =
         sql_transaction_pin(t, c, false) ? sql_transaction_own_view(t, c) : NULL;
     if (own != NULL) {
-        (void)take_stored_tags(own, w);
+        (void)take_stored_tags(c, own, w);
         sql_transaction_release(t, own);
     }
 }

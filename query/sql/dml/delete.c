@@ -234,7 +234,7 @@ static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
     struct selection s = {.change = {.first = INT64_MAX, .last = INT64_MIN}};
     s.change.all_series =
         plan->in_total != NULL &&
-        (is_version_1 || series_set_count(plan->table->series) > LISTED_SERIES_MAX);
+        (is_version_1 || series_set_total(plan->table->series) > LISTED_SERIES_MAX);
     find_range(x, s.change.all_series ? plan->in_total : plan->by_series, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count;
     bool is_range = is_version_1 || s.has_inexact_time ||

@@ -264,7 +264,11 @@ static const struct bytes *set_tags(struct sql_row_editor *r, const struct write
         return &s->tags;
     }
     struct bytes stored;
-    bool exists = row_lookup_find_tags(r->lookup, given->key, &stored);
+    bool exists = false;
+    struct err e;
+    if (row_lookup_find_tags(r->lookup, given->key, &stored, &exists, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
     s = sql_take(x->arena, sizeof *s);
     *s = (struct write_series){.key = *sql_text(x->arena, given->key).text,
                                .tags = exists ? merge_tags(r, stored, given->tags)

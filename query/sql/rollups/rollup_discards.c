@@ -12,6 +12,7 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/states/view_engine.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
@@ -106,8 +107,13 @@ static void compare(struct discard_search *k, const struct tsdb_view *v, const s
     struct rollup_engine *engines[] = {sql_view_engine_open(io), sql_view_engine_open(io)};
     k->frozen.compute = rollup_compute_open(v, view, view->id, engines[0]);
     k->fresh.compute = rollup_compute_open(v, view, d->parent_id, engines[1]);
-    for (size_t i = 0; i < view_series_count(v, source); i++) {
-        compare_series(k, series_set_at(source->series, i));
+    struct series_cursor *all = series_cursor_open(v, source, series_all());
+    struct err e;
+    for (const struct series *s; (s = series_cursor_next(all)) != NULL;) {
+        compare_series(k, s);
+    }
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(k->x->context, &e);
     }
     rollup_compute_close(k->frozen.compute);
     rollup_compute_close(k->fresh.compute);

@@ -148,7 +148,7 @@ void rollup_drop_rest_of_source(struct sql_execution *x, const struct table *sou
      * may be frozen then. */
     const struct table *t =
         catalog_table_of_id(x->context->catalog, source->declared.rollup.source_id);
-    if (series_set_count(t->series) > 0 && !drop_rest(x, source) && !sql_failed(x->context)) {
+    if (series_set_total(t->series) > 0 && !drop_rest(x, source) && !sql_failed(x->context)) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                            "\"%.63s\" also counts the rest of the expired bucket of \"%.63s\" from "
                            "%s on, which cannot be frozen now. To leave it out, create the view "

@@ -193,7 +193,7 @@ static void notify_of_filling(const struct sql_execution *x, const struct table 
 {
     const struct table *table =
         catalog_table_of_id(x->context->catalog, view->declared.rollup.source_id);
-    if (table != NULL && series_set_count(table->series) > 0) {
+    if (table != NULL && series_set_total(table->series) > 0) {
         sql_notify(x,
                    "\"%.63s\" is exact at once, and gets faster as its buckets are stored. "
                    "pg_stat_materialized_views shows the progress, and REFRESH waits for the end",

@@ -5,10 +5,12 @@
 
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/core/sql_guard.h"
 #include "sql/statements/definitions.h"
 #include "sql/statements/label_counts.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/query/tag_census.h"
 #include "tsdb/series/series_limits.h"
 
 static const struct sql_column table_columns[] = {
@@ -53,6 +55,36 @@ static int compare_counts(const void *a, const void *b)
     return x->table->id < y->table->id ? -1 : 1;
 }
 
+static bool is_stopped(void *context)
+{
+    return !sql_continue(context);
+}
+
+/* Returns the number of values of each primary tag, by its position. */
+static const uint64_t *count_values(struct sql_execution *x, const struct table *t)
+{
+    uint64_t *counts = sql_new(x->arena, t->tag_count + 1, sizeof *counts);
+    for (size_t i = 0; i < t->tag_count; i++) {
+        counts[i] = series_set_value_count(t->series, t->tags[i].id);
+    }
+    if (series_set_ended(t->series) == NULL || sql_failed(x->context)) {
+        return counts;
+    }
+    struct tsdb_view *view = NULL;
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    enum err_code code = x->backend->pin(x->backend->self, true, &view, &e);
+    if (code == ERR_OK) {
+        code = tag_census_take(view, t, (struct scan_stop){is_stopped, x->context}, counts, &e);
+        x->backend->unpin(x->backend->self, view);
+    }
+    sql_guard_resume(was_paused);
+    if (code != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
+    return counts;
+}
+
 /* Adds a table's row. Its series_limit is the number of series that it can reach if no other table
  * grows. */
 static void add_table(struct sql_execution *x, struct counted_table t,
@@ -60,11 +92,23 @@ static void add_table(struct sql_execution *x, struct counted_table t,
 {
     uint64_t limit = t.count + (total < limits->count_max ? limits->count_max - total : 0);
     limit = limit - t.count > t.quota_left ? t.count + t.quota_left : limit;
-    if (limits->table_count_max > 0 && limits->table_count_max < limit) {
-        limit = limits->table_count_max;
+    uint64_t active = series_set_count(t.table->series);
+    uint64_t table_limit = limits->table_count_max + (t.count > active ? t.count - active : 0);
+    if (limits->table_count_max > 0 && table_limit < limit) {
+        limit = table_limit;
     }
     uint64_t values = 0;
     const struct tag *tag = series_widest_tag(t.table, &values);
+    if (series_set_ended(t.table->series) != NULL) {
+        const uint64_t *counts = count_values(x, t.table);
+        values = 0;
+        for (size_t i = 0; i < t.table->tag_count; i++) {
+            if (counts[i] > values) {
+                tag = &t.table->tags[i];
+                values = counts[i];
+            }
+        }
+    }
     const struct sql_datum row[] = {
         text_of(x, t.table->database),
         text_of(x, t.table->name),
@@ -104,8 +148,8 @@ static void run_tables(struct sql_execution *x)
         if (i == 0 || strcmp(t->database, tables[i - 1].table->database) != 0) {
             left = count_quota_left(catalog, t->database);
         }
-        tables[i] = (struct counted_table){t, series_set_count(t->series), left};
-        total += table_counts_series(t) ? tables[i].count : 0;
+        tables[i] = (struct counted_table){t, series_set_total(t->series), left};
+        total += table_counts_series(t) ? series_set_count(t->series) : 0;
     }
     qsort(tables, count, sizeof *tables, compare_counts);
     for (size_t i = 0; i < count; i++) {
@@ -125,11 +169,10 @@ static void bind_tags(struct sql_binding *b)
 static void run_tags(struct sql_execution *x)
 {
     const struct table *t = sql_need_shown_table(x);
+    const uint64_t *counts = t != NULL ? count_values(x, t) : NULL;
     for (size_t i = 0; t != NULL && !table_has_row_ids(t) && i < t->tag_count; i++) {
         if (t->tags[i].primary) {
-            const struct sql_datum row[] = {
-                text_of(x, t->tags[i].name),
-                number_of(series_set_value_count(t->series, t->tags[i].id))};
+            const struct sql_datum row[] = {text_of(x, t->tags[i].name), number_of(counts[i])};
             sql_execution_add_row(x, row);
         }
     }

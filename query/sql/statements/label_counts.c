@@ -84,10 +84,13 @@ static void count_table(struct counter *k, const struct table *t)
     if (table_find_tag(t, bytes_str(metric_tag_name(METRIC_TAG_NAME)), 0) == SIZE_MAX) {
         return; /* the table only has the name of a table of metrics */
     }
-    size_t count = series_set_count(t->series);
+    size_t active = series_set_count(t->series);
+    size_t count = active + series_set_woken_count(t->series, UINT64_MAX);
     for (size_t i = 0; i < count && sql_continue(c); i++) {
         struct bytes tags[METRIC_TAG_COUNT];
-        sql_read_metric_tags(t, series_set_at(t->series, i)->key, tags);
+        const struct series *s = i < active ? series_set_at(t->series, i)
+                                            : series_set_woken(t->series, i - active)->series;
+        sql_read_metric_tags(t, s->key, tags);
         count_series(k, tags);
     }
 }

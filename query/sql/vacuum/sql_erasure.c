@@ -10,6 +10,7 @@
 #include "sql/session/sql_figures.h"
 #include "tsdb/changes/slots.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_sweep.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/tier/tier_state.h"
@@ -225,19 +226,26 @@ bool sql_erasure_has_lost_table(struct sql_erasure *er)
 
 /* --- empty series --- */
 
-/* Waits until the empty series of a table are removed. Only the leader removes series, so the
+/* Waits until the empty series of a table are removed, and then until its ended files have lost
+ * the records that were outdated by that time. Only the leader removes series, so the
  * request is repeated in case the leader has changed. */
 static void await_series(struct sql_erasure *er, uint64_t id, uint64_t index)
 {
     struct sql_execution *x = er->x;
     uint64_t ask_ms = 0;
     struct tsdb_view *view = NULL;
-    for (uint64_t series_id = 0; series_id != UINT64_MAX && (view = pin(x, true)) != NULL;) {
+    uint64_t series_id = 0;
+    uint64_t swept_index = 0;
+    for (bool done = false; !done && (view = pin(x, true)) != NULL;) {
         const struct table *t = stored_table(view, id);
         bool found = false;
         struct err e;
         if (t == NULL || table_has_row_ids(t)) {
-            series_id = UINT64_MAX;
+            done = true;
+        } else if (series_id == UINT64_MAX) {
+            swept_index = swept_index != 0 ? swept_index : view->index;
+            found = retirement_has_stale(t, swept_index);
+            done = !found;
         } else if (series_sweep_find(view, t, index, &series_id, &found, &e) != ERR_OK) {
             sql_fail_with(x->context, &e);
         }

@@ -16,6 +16,7 @@
 #include "sql/transaction/transaction_state.h"
 #include "sql/vacuum/sql_erasure.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -173,12 +174,13 @@ static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
     struct rows rows;
     uint64_t count = 0;
     rows_init(&rows, t, NULL, 0);
-    for (size_t i = 0, end = view_series_count(view, t); i < end && !sql_failed(c); i++) {
+    struct series_cursor *all = series_cursor_open(view, t, series_all());
+    struct err e;
+    for (const struct series *s; !sql_failed(c) && (s = series_cursor_next(all)) != NULL;) {
         row_merge_begin(merge);
-        view_add_sources(view, series_set_at(t->series, i), merge);
+        view_add_sources(view, s, merge);
         for (bool done = false; !done && sql_continue(c);) {
             struct part_source *block = row_merge_whole_block(merge);
-            struct err e;
             rows_clear(&rows);
             if (block != NULL) {
                 count += part_source_peek(block)->row_count;
@@ -188,6 +190,9 @@ static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
             }
             count += rows.count;
         }
+    }
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
     }
     rows_deinit(&rows);
     row_merge_close(merge);

@@ -6,12 +6,14 @@
  * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
  * tags of a series. The lower bounds of the time must hold at the end of the frozen buckets. The
  * conditions on tags must hold for a series, and the upper bounds at its oldest frozen bucket. */
+#include "base/mem.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/rollup/rollup_copy.h"
@@ -157,15 +159,15 @@ static bool find_oldest(const struct tsdb_view *v, const struct scan_request *re
  * so that the result tells which rows have passed. */
 static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
                         const struct scan_request *frozen, const struct sql_query *of_times,
-                        size_t *position)
+                        const struct series_list *list, size_t *position)
 {
     const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
-    size_t count = view_series_count(x->view, t);
+
     struct made_rows all = {0};
     struct made_rows oldest = {0};
     bool passed[TESTED_ROWS_MAX] = {false};
-    for (; *position < count && all.count < TESTED_ROWS_MAX; all.count++) {
-        all.series[all.count] = series_set_at(t->series, (*position)++);
+    for (; *position < list->count && all.count < TESTED_ROWS_MAX; all.count++) {
+        all.series[all.count] = list->items[(*position)++];
         all.times[all.count] = (int64_t)all.count;
     }
     (void)test_rows(x, t, r->of_tags, &all, passed);
@@ -191,11 +193,20 @@ static bool selects_buckets(struct sql_execution *x, const struct sql_bucket_rem
                             const struct scan_request *frozen, const struct sql_query *of_times)
 {
     const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
-    bool found = false;
-    for (size_t position = 0;
-         !found && sql_continue(x->context) && position < view_series_count(x->view, t);) {
-        found = test_series(x, r, frozen, of_times, &position);
+    struct series_list list;
+    struct err e;
+    struct sql_undo undo = {.release = mem_free};
+    bool was_paused = sql_guard_pause();
+    /* The answer only decides a warning, which is given in case of doubt. */
+    bool found = view_list_series(x->view, t, &list, &e) != ERR_OK;
+    undo.object = list.items;
+    sql_guard_resume(was_paused);
+    sql_undo_push(&undo);
+    for (size_t position = 0; !found && sql_continue(x->context) && position < list.count;) {
+        found = test_series(x, r, frozen, of_times, &list, &position);
     }
+    sql_undo_pop(&undo);
+    mem_free(list.items);
     return found;
 }
 

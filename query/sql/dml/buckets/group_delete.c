@@ -12,6 +12,7 @@
 #include "sql/transaction/sql_relations.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
@@ -122,7 +123,12 @@ static void remove_row(struct group_removal *r, const struct sql_batch *batch, s
     const struct sql_state_read *read = r->selection->read;
     int64_t start = sql_first_stored_time(r->source, batch->columns[0].values[row].integer);
     struct bytes key = sql_tag_encoder_key(&r->tags, batch->columns + 1, row);
-    const struct series *series = series_set_find(r->source->series, series_key_hash(key), key);
+    const struct series *series = NULL;
+    struct err e;
+    if (view_find_series(r->snapshot, r->source, key, &series, &e) != ERR_OK) {
+        sql_fail_with(r->x->context, &e);
+        return;
+    }
     /* Only a series that the view hides can have a selected bucket that is not frozen. */
     if (start >= r->frozen) {
         return;

@@ -147,6 +147,7 @@ static void list_candidates(struct finder *f, struct tsdb_query *query)
     }
     query->series = list;
     query->series_count = s->count;
+    query->adds_ended = true;
     sql_undo_pop(&undo);
     release(s);
 }

@@ -44,7 +44,7 @@ static double scan_rows(struct sql_program *p, const struct sql_plan *plan, stru
     if (!scan->newest && scan->aggregates.count == 0) {
         return rows;
     }
-    double groups = (double)series_set_count(scan->table->series) *
+    double groups = (double)series_set_total(scan->table->series) *
                     sql_selectivity(p, plan->conditions, table_rows);
     double values = 1;
     for (uint32_t i = 0; i < scan->tags.count; i++) {

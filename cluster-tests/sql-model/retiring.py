@@ -1,0 +1,52 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Ended series for the histories of every family. The oracle ignores them."""
+
+import dataclasses
+import random
+
+from harness import web
+from history import NODES
+
+SETTINGS = {"retire_min_count": "0", "retire_interval": "10ms", "retire_after": "1ms",
+            "per_file": "8"}
+RETIRING_SHARE = 0.15  # of the steps, after which the series retire
+CHECKPOINTS_MAX = 8
+
+
+@dataclasses.dataclass
+class Retire:
+    """Makes checkpoints until no series is active. Empty series and merges can prevent that."""
+    node: int
+    keeps_answers = True
+
+    def play(self, run):
+        with run.connect(self.node) as connection:
+            for name, value in SETTINGS.items():
+                run.succeed(connection, f"SET CLUSTER SETTING ts.series.{name} = '{value}'")
+            for _ in range(CHECKPOINTS_MAX):
+                run.succeed(connection, "CHECKPOINT")
+                metrics = web.metrics(run.cluster.https[self.node])
+                if metrics["tidemark_series_active"] == 0:
+                    break
+        run.outcomes["retirements of all series"] += (
+            metrics["tidemark_series_active"] == 0 < metrics["tidemark_series_ended"])
+        run.outcomes["retirements after wakes"] += metrics["tidemark_series_woken_total"] > 0
+        run.changed(*run.oracle.table_names())
+
+    def __str__(self):
+        return f"CHECKPOINT; -- until all series have retired, on n{self.node + 1}"
+
+
+def with_retiring(seed, family, steps):
+    rng = random.Random(f"retiring {seed} {family}")
+    for step in steps:
+        yield step
+        if rng.random() < RETIRING_SHARE:
+            yield Retire(rng.randrange(NODES))
+    yield Retire(rng.randrange(NODES))
+
+
+def problem(outcomes):
+    missing = [name for name in ("retirements of all series", "retirements after wakes")
+               if outcomes[name] == 0]
+    return missing and f"the histories had no {' and no '.join(missing)}"

@@ -1,0 +1,170 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Holds the ended series that queries read, and bounds their memory. */
+#include "tsdb/ended/loaded_series.h"
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/core/id_array.h"
+#include "tsdb/state/db.h"
+
+#include <inttypes.h>
+#include <pthread.h>
+
+/* Approximate bytes of a loaded series without its tags, with its places in the lists of a scan. */
+enum { SERIES_SIZE = 160 };
+
+struct loaded {
+    uint64_t id;
+    struct series *series;
+};
+
+struct loaded_series {
+    atomic_uint references;
+    struct tsdb *db;
+    pthread_mutex_t mutex; /* guards the fields below */
+    struct id_array all;   /* struct loaded */
+    uint64_t size;
+};
+
+struct loaded_series *loaded_series_open(struct tsdb *db)
+{
+    struct loaded_series *l = mem_zalloc(sizeof *l);
+    atomic_init(&l->references, 1);
+    l->db = db;
+    l->all.item_size = sizeof(struct loaded);
+    int failure = pthread_mutex_init(&l->mutex, NULL);
+    CHECK(failure == 0);
+    return l;
+}
+
+void loaded_series_ref(struct loaded_series *l)
+{
+    if (l != NULL) {
+        (void)atomic_fetch_add(&l->references, 1);
+    }
+}
+
+void loaded_series_unref(struct loaded_series *l)
+{
+    if (l == NULL || atomic_fetch_sub(&l->references, 1) > 1) {
+        return;
+    }
+    for (size_t i = 0; i < l->all.items.count; i++) {
+        series_unref(((struct loaded *)id_array_at(&l->all, i))->series);
+    }
+    (void)atomic_fetch_sub(&l->db->loaded_size, l->size);
+    id_array_deinit(&l->all);
+    (void)pthread_mutex_destroy(&l->mutex);
+    mem_free(l);
+}
+
+bool loaded_series_lack_room(const struct loaded_series *l)
+{
+    uint64_t budget = l != NULL ? atomic_load(&l->db->series_budget) : 0;
+    return budget > 0 && atomic_load(&l->db->series_memory) >= budget;
+}
+
+static uint64_t size_max(const struct tsdb *db)
+{
+    uint64_t budget = atomic_load(&db->series_budget);
+    uint64_t active = atomic_load(&db->series_memory);
+    if (budget == 0) {
+        return UINT64_MAX;
+    }
+    return active < budget - budget / 4 ? budget - active : budget / 4;
+}
+
+bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t from, int64_t until)
+{
+    const struct ended_set *ended = series_set_ended(view_series_set(v, t));
+    uint64_t size = 0;
+    for (size_t i = 0; ended != NULL && i < ended->count; i++) {
+        const struct ended_head *h = ended->files[i].head;
+        if (h->bounds.time_last >= from && h->bounds.time_first <= until) {
+            size += h->count * (SERIES_SIZE + 2 * h->keys[0].size);
+        }
+    }
+    return size == 0 || atomic_load(&v->loaded->db->loaded_size) + size < size_max(v->loaded->db);
+}
+
+static enum err_code keep(struct loaded_series *l, const struct series **s, struct err *e)
+{
+    CHECK(l != NULL);
+    (void)pthread_mutex_lock(&l->mutex);
+    const struct loaded *found = id_array_find(&l->all, (*s)->id);
+    if (found == NULL && atomic_load(&l->db->loaded_size) < size_max(l->db)) {
+        struct series *copy =
+            series_new((*s)->id, (*s)->index_created, (*s)->key, series_tags(*s, UINT64_MAX));
+        uint64_t size = SERIES_SIZE + copy->key.size + copy->first_tags_size;
+        found = id_array_add(&l->all, &(struct loaded){copy->id, copy});
+        l->size += size;
+        (void)atomic_fetch_add(&l->db->loaded_size, size);
+    }
+    (void)pthread_mutex_unlock(&l->mutex);
+    *s = found != NULL ? found->series : NULL;
+    return found != NULL
+               ? ERR_OK
+               : err_set(e, ERR_FULL,
+                         "the ended series of the running queries fill the %" PRIu64 " MiB that "
+                         "this node has for them: select a shorter time range or fewer series",
+                         size_max(l->db) / LIMIT_MIB);
+}
+
+enum err_code view_keep_series(const struct tsdb_view *v, const struct series_set *set,
+                               const struct series **s, struct err *e)
+{
+    return series_set_find(set, (*s)->hash, (*s)->key) == *s ? ERR_OK : keep(v->loaded, s, e);
+}
+
+enum err_code view_find_series(const struct tsdb_view *v, const struct table *t, struct bytes key,
+                               const struct series **out, struct err *e)
+{
+    const struct series_set *set = view_series_set(v, t);
+    uint64_t hash = series_key_hash(key);
+    *out = series_set_find_at(set, hash, key, v->index);
+    if (*out != NULL || series_set_ended(set) == NULL) {
+        return ERR_OK;
+    }
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, t, series_all());
+    *out = ended_scan_find(&scan, hash, key);
+    enum err_code code = *out != NULL ? keep(v->loaded, out, e) : ERR_OK;
+    enum err_code read = ended_scan_end(&scan, e);
+    return read != ERR_OK ? read : code;
+}
+
+static void add(struct series_list *l, const struct series *s)
+{
+    l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof(struct series *));
+    l->items[l->count++] = s;
+}
+
+enum err_code view_list_ended(const struct tsdb_view *v, const struct table *t,
+                              struct series_choice choice, struct series_list *out, struct err *e)
+{
+    struct ended_scan scan;
+    enum err_code code = ERR_OK;
+    *out = (struct series_list){0};
+    ended_scan_init(&scan, v, t, choice);
+    for (const struct series *s; code == ERR_OK && (s = ended_scan_next(&scan)) != NULL;) {
+        code = scan.woken != NULL ? ERR_OK : keep(v->loaded, &s, e);
+        if (code == ERR_OK) {
+            add(out, s);
+        }
+    }
+    series_sort(out->items, out->count);
+    enum err_code read = ended_scan_end(&scan, e);
+    return read != ERR_OK ? read : code;
+}
+
+enum err_code view_list_series(const struct tsdb_view *v, const struct table *t,
+                               struct series_list *out, struct err *e)
+{
+    const struct series_set *set = view_series_set(v, t);
+    enum err_code code = view_list_ended(v, t, series_all(), out, e);
+    bool has_ended = out->count > 0;
+    for (size_t i = 0, count = series_set_count_at(set, v->index); i < count; i++) {
+        add(out, series_set_at(set, i));
+    }
+    series_sort(out->items, has_ended ? out->count : 0);
+    return code;
+}

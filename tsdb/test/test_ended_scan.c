@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/test/fixture_ended.h"
+
+TEST(ended_scan, each_value_of_the_first_tag_is_found_among_many_pages)
+{
+    struct fixture f = open_ended(400, 0);
+    for (unsigned i = 0; i < 410; i++) {
+        char host[16];
+        (void)snprintf(host, sizeof host, "h%u", i);
+        EXPECT_UINT(count_lines(scan_between(&f, host, 0, 100)), i < 400 ? 1 : 0);
+    }
+    EXPECT_OK(put_hosts(&f, 0, 400, 10));
+    EXPECT_UINT(tsdb_series_woken(f.db), 400);
+    EXPECT_UINT(count_all(&f), 400);
+    fixture_close(&f);
+}
+
+TEST(ended_scan, a_corrupt_file_fails_only_the_scans_of_its_times)
+{
+    struct fixture f = open_ended(3, 0);
+    (void)flip_ended(&f, 2);
+    EXPECT_OK(put_hosts(&f, 7, 8, 50));
+    EXPECT_STR(scan_between(&f, NULL, 11, 100), "h7,1,true 50 7 - - -\n");
+    EXPECT(strstr(scan_all(&f), "reading ended series") != NULL);
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    EXPECT_ERR(tsdb_view_hash(v, &(struct hash128){0}, &f.err), ERR_CORRUPT);
+    tsdb_view_unpin(v);
+    fixture_close(&f);
+}
