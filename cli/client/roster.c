@@ -90,7 +90,8 @@ enum err_code roster_check_reach(const struct roster_node *n, struct err *e)
     if (n->endpoint != ENDPOINTS_MAX) {
         return ERR_OK;
     }
-    return err_set(e, ERR_UNAVAILABLE,
-                   "no response at %s; if the node is running, add its address to --endpoints",
-                   n->address[0] != '\0' ? n->address : "any known address");
+    return err_set(
+        e, ERR_UNAVAILABLE,
+        "no response at %s; check that the node works, and that --endpoints has its address",
+        n->address[0] != '\0' ? n->address : "any known address");
 }

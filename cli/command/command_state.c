@@ -69,11 +69,11 @@ static enum cli_exit judge(struct cli *cli, struct roster *r)
 {
     struct err e = {0};
     enum err_code code = roster_compare(r, &(struct roster_patience){cli->timeout_ms, NULL}, &e);
-    print_hashes(cli, r, code == ERR_OK);
+    print_hashes(cli, r, code == ERR_OK && r->hashed_count > 0);
     enum cli_exit exit = cli_done(cli);
     if (code == ERR_OK && r->hashed_count < r->count) {
         code = err_set(&e, ERR_UNAVAILABLE,
-                       "the comparison is incomplete: only %zu of %zu nodes responded",
+                       "the comparison is incomplete: only %zu of %zu nodes responded with a hash",
                        r->hashed_count, r->count);
     }
     return code == ERR_OK ? exit : cli_fail(cli, &e);
@@ -96,7 +96,7 @@ static const struct cli_command commands[] = {
     {.path = "hash",
      .arguments = "",
      .summary = "compare the state of all nodes at one log index",
-     .details = "  Exits with 1 if the states differ, and with 3 if a node did not respond.",
+     .details = "  Exits with 1 if the states differ, and with 3 if a node gave no hash.",
      .run = run_hash},
 };
 

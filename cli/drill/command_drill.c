@@ -178,7 +178,7 @@ static enum err_code check_agreement(struct drill *d, bool watches, struct err *
                     (watches && count_voters(r, true) > count_voters(r, false) / 2);
     if (code == ERR_OK && !suffices) {
         return err_set(e, ERR_UNAVAILABLE,
-                       "the comparison is incomplete: only %zu of %zu nodes responded",
+                       "the comparison is incomplete: only %zu of %zu nodes responded with a hash",
                        r->hashed_count, r->count);
     }
     if (code == ERR_OK || code == ERR_CORRUPT) {
@@ -231,6 +231,16 @@ static enum cli_exit rehearse(struct drill *d, bool watches)
     return d->failure.code == ERR_OK ? exit : cli_fail(d->cli, &d->failure);
 }
 
+static void note_unreached(const struct roster *r)
+{
+    for (const struct roster_node *n = r->nodes; n < r->nodes + r->count; n++) {
+        struct err e;
+        if (roster_check_reach(n, &e) != ERR_OK) {
+            cli_note(r->cli, "node %s: %s", n->name, e.text);
+        }
+    }
+}
+
 static enum cli_exit check_cluster(struct drill *d, bool watches)
 {
     struct roster *r = &d->roster;
@@ -239,6 +249,7 @@ static enum cli_exit check_cluster(struct drill *d, bool watches)
         return cli_fail(d->cli, &e);
     }
     if (!r->is_healthy) {
+        note_unreached(r);
         (void)err_set(&e, ERR_STATE, "a drill needs a healthy cluster; see 'tidemark status'");
         (void)cli_fail(d->cli, &e);
         return CLI_UNHEALTHY;

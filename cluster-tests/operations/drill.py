@@ -75,7 +75,18 @@ class Drill(unittest.TestCase):
         self.assertEqual((report["rows_lost"], report["nodes_compared"]), (0, 2))
         self.assertIn(("stopped", name), [(e["event"], e["node"]) for e in report["events"]])
         self.assertGreaterEqual(report["nodes"][leader]["gap_ms_max"], 1000)
-        self.assertEqual(self.c.run("drill", "--yes", check=False).returncode, 4)
+        refused = self.c.run("drill", "--yes", check=False)
+        self.assertEqual(refused.returncode, 4)
+        self.assertIn(f"node {name}: no response", refused.stderr)
+
+    def test_nodes_that_refuse_to_hash_are_not_called_equal(self):
+        self.c.psql("CREATE USER bob PASSWORD 'a long secret'")
+        command = [re.sub(r"^(--user=)?admin$", r"\1bob", str(word))
+                   for word in self.c.command("hash", "--format=json")]
+        refused = subprocess.run(command, capture_output=True, text=True, timeout=WAIT_SECONDS,
+                                 check=False)
+        self.assertIn("only an admin may", refused.stderr)
+        self.assertEqual((refused.returncode, json.loads(refused.stdout)["equal"]), (3, False))
 
     def test_a_removed_row_and_a_doubled_one_fail_it(self):
         for key, change in (

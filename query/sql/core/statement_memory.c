@@ -119,7 +119,9 @@ bool sql_fail_pool(struct sql_context *c, const struct sql_memory_pool *full)
     sql_fail(
         c, SQLSTATE_OUT_OF_MEMORY, "out of memory: all statements %stogether may use %zu MiB%s",
         of_user ? "of this user " : "", full->limit >> 20, of_user ? " (max_user_memory)" : "");
-    sql_hint(c, "Retry when other statements have finished, or select fewer rows.");
+    sql_hint(c,
+             "Select fewer rows, or retry if other statements were running. An admin can raise %s.",
+             of_user ? "max_user_memory" : "the node's --memory");
     return false;
 }
 

@@ -201,10 +201,29 @@ static void run_metrics(struct sql_execution *x)
     }
 }
 
+/* Fails with a list of the valid forms, unless 'is_valid' is set. */
+static void check_form(struct sql_parser *p, bool is_valid)
+{
+    if (!is_valid && !sql_failed(p->arena->context)) {
+        sql_syntax_error(p);
+        sql_hint(p->arena->context,
+                 "Write SHOW CARDINALITY [FROM table | BY METRIC | BY LABEL [FOR 'metric']].");
+    }
+}
+
+static void *parse_tables(struct sql_parser *p)
+{
+    check_form(p, !sql_accept(p, "by"));
+    return NULL;
+}
+
 static void *parse_labels(struct sql_parser *p)
 {
     struct label_selection *s = sql_new(p->arena, 1, sizeof *s);
-    s->metric = sql_accept(p, "for") ? sql_parse_string(p) : NULL;
+    if (sql_accept(p, "for")) {
+        check_form(p, !sql_at_name(p));
+        s->metric = sql_parse_string(p);
+    }
     return s;
 }
 
@@ -264,7 +283,7 @@ static void run_quotas(struct sql_execution *x)
 }
 
 static const struct sql_statement_kind kinds[] = {
-    {"show cardinality", "SHOW", 0, NULL, bind_tables, run_tables},
+    {"show cardinality", "SHOW", 0, parse_tables, bind_tables, run_tables},
     {"show cardinality from", "SHOW", 0, sql_parse_shown_table, bind_tags, run_tags},
     {"show cardinality by metric", "SHOW", 0, NULL, bind_metrics, run_metrics},
     {"show cardinality by label", "SHOW", 0, parse_labels, bind_labels, run_labels},

@@ -20,3 +20,15 @@ TEST(label_counts, series_are_counted_by_metric_and_label)
     EXPECT_RUN(c, "SHOW CARDINALITY BY LABEL FOR 'up'", "__name__|1|1\njob|1|1");
     session_fixture_close(&f);
 }
+
+TEST(label_counts, a_wrong_form_gets_a_list_of_the_valid_ones)
+{
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    EXPECT_RUN(c, "SHOW CARDINALITY BY metrics", "ERROR 42601");
+    EXPECT_CONTAINS(c->message, "metrics");
+    EXPECT_CONTAINS(c->hint, "BY METRIC |");
+    EXPECT_RUN(c, "SHOW CARDINALITY BY LABEL FOR up", "ERROR 42601");
+    EXPECT_CONTAINS(c->hint, "FOR 'metric'");
+    session_fixture_close(&f);
+}

@@ -39,6 +39,7 @@ TEST(sql_context, memory_is_limited_for_one_statement_and_for_all)
     f.settings.memory_limit = 0;
     f.settings.pool = &pool;
     EXPECT_SQL_IN(&f, "SELECT * FROM m ORDER BY s", "ERROR 53200");
+    EXPECT_CONTAINS(f.error.hint, "--memory");
     EXPECT_UINT(atomic_load(&pool.used), 0);
     sql_fixture_close(&f);
 }
