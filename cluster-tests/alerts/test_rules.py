@@ -4,10 +4,12 @@
     test_rules.py PROGRAMS [unittest arguments]
 """
 
+import base64
 import json
 import pathlib
 import signal
 import subprocess
+import tempfile
 import unittest
 
 from alert_case import HOT, PROGRAMS, AlertCase, seconds_of
@@ -65,6 +67,9 @@ class Statements(AlertCase):
                 ("AS SELECT now()", "cannot be a label"),
                 ("AS SELECT value AS v FROM t", "cannot be a label"),
                 ("AS SELECT 'x' AS value", "must be a number"),
+                ("AS SELECT interval '1h' AS value", "extract(epoch"),
+                ("AS SELECT value > 80 AS value FROM t", "WHERE or HAVING"),
+                ("AS DELETE FROM t", "cannot change rows"),
                 ("AS SELECT n FROM d.u", "only its own database"),
                 ("AS SELECT test_receiver('chat')", "changes something"),
                 ("AS SELECT generate_series(1, 2) AS value", "same labels"),
@@ -74,12 +79,29 @@ class Statements(AlertCase):
             self.refused(f"CREATE ALERT a {text}", part)
         self.refused(f"BEGIN; CREATE ALERT a {HOT}", "transaction block")
         self.refused('CREATE DATABASE "/rules"', "slash")
+        self.refused(f"CREATE ALERT d.a {HOT}", "run USE first")
+        self.refused(f"CREATE ALERT IF NOT EXISTS a {HOT}", "CREATE OR REPLACE")
+        self.refused("DROP RULES rules.yml", "needs quotes")
         self.refused("DROP ALERT a", "does not exist")
         many = ", ".join(["ALERT a AS PROMQL '1'"] * 2001)
         self.refused(f"CREATE RULES f (GROUP g ({many}))", "at most 2000 rules")
         self.nodes.run("rules", "load", "d", RULES, "--dry-run")
         self.assertEqual(self.sql("SHOW RULES", database="d") + self.sql("SHOW ALERTS"), [])
         self.assertEqual(self.metric("tidemark_last_index"), index)
+
+    def test_a_computed_integer_as_a_label_gets_a_warning(self):
+        self.start()
+        self.sql("CREATE TABLE u (ts timestamptz NOT NULL, v int) TAGS (id int NOT NULL) "
+                 "PRIMARY TAGS (id)")
+        for columns, warns in (("id, count(*) AS n", True), ("id, last(v, ts) AS n", True),
+                               ("id AS n", False), ("id + 1 AS n, count(*) AS value", False)):
+            self.sql(f"CREATE OR REPLACE ALERT a AS SELECT {columns} FROM u GROUP BY id")
+            self.assertEqual('column "n" is a label' in self.notices, warns, columns)
+
+    def test_a_message_does_not_wait_for_100_continue(self):
+        self.start()
+        self.sql("SELECT test_receiver('chat')")
+        self.assertEqual(self.chat.header_names & {"content-type", "expect"}, {"content-type"})
 
     def test_rules_need_cluster_version_5(self):
         self.start(1, "--test-cluster-version=4")
@@ -183,6 +205,41 @@ class Statements(AlertCase):
 
 
 class Failures(AlertCase):
+    def empty_listings(self, **options):
+        """Returns the warnings of Prometheus's two routes."""
+        bodies = [web.get(self.nodes.https[self.node], f"/prometheus/defaultdb/api/v1/{route}",
+                          **options).check().json() for route in ("rules", "alerts")]
+        self.assertEqual([body["data"] for body in bodies], [{"groups": []}, {"alerts": []}])
+        return [warning for body in bodies for warning in body.get("warnings", [])]
+
+    def test_a_reader_of_one_table_gets_empty_listings(self):
+        self.start()
+        self.sql("CREATE ALERT a NOTIFY chat AS SELECT 1 AS value")
+        self.message("a")
+        self.sql("CREATE USER admin PASSWORD 'secret'")
+        self.nodes.password = "secret"
+        self.sql("CREATE USER ann PASSWORD 'ann'; GRANT SELECT ON t TO ann")
+        login = {"Authorization": "Basic " + base64.b64encode(b"ann:ann").decode()}
+        self.assertEqual(str(self.empty_listings(headers=login)).count("need SELECT"), 2)
+
+    def test_a_cluster_without_rules_lists_them_without_a_leader(self):
+        self.start(3)
+        for node in {0, 1, 2} - {self.node}:
+            self.nodes.stop(node, signal.SIGKILL)
+        self.assertEqual(self.empty_listings(), [])
+
+    def test_an_https_receiver_needs_a_certificate_of_the_named_ca(self):
+        folder, hooks = self.enterContext(tempfile.TemporaryDirectory()), {}
+        for name in ("trusted", "unknown"):
+            subprocess.run([f"{PROGRAMS}/tidemark", "cert", "create", f"{folder}/{name}",
+                            "--hosts=127.0.0.1"], check=True, capture_output=True)
+            hooks[name] = self.enterContext(Receiver(f"{folder}/{name}"))
+        self.start(1, f"--notify-ca-file={folder}/trusted/ca.crt",
+                   *(f"--webhook={name}={hook.url}" for name, hook in hooks.items()))
+        self.sql("CREATE ALERT a NOTIFY trusted AS SELECT 1 AS value")
+        self.message("a", receiver=hooks["trusted"])
+        self.refused("SELECT test_receiver('unknown')", "--notify-ca-file")
+
     def test_a_failing_rule_says_so_and_resolves_nothing(self):
         self.start()
         self.put("a", 90)
@@ -211,6 +268,9 @@ class Failures(AlertCase):
             self.sql(text)
             self.assertIn('rule "early" reads "t"', self.notices)
         self.message("TidemarkRuleFailing", rule="early")
+        self.sql("DROP USER IF EXISTS nobody, ann")
+        self.assertIn('rule "hot" of database "defaultdb" runs as "ann"', self.notices)
+        self.assertNotIn("early", self.notices)
 
     def test_a_hanging_receiver_delays_no_other_and_misses_nothing(self):
         self.start()

@@ -3,6 +3,7 @@
 
 import http.server
 import json
+import ssl
 import threading
 from typing import Any
 
@@ -14,6 +15,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self) -> None:
         status = self.server.status
+        self.server.header_names.update(name.lower() for name in self.headers)
         try:
             body = json.loads(self.rfile.read(int(self.headers["content-length"])))
             (self.server.bodies if status == 200 else self.server.refused).append(body)
@@ -33,12 +35,17 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Receiver(http.server.ThreadingHTTPServer):
     """While 'status' is None, requests hang."""
 
-    def __init__(self) -> None:
+    def __init__(self, certs: str | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}/secret"
+        if certs:
+            tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            tls.load_cert_chain(f"{certs}/node.crt", f"{certs}/node.key")
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        self.url = f"{'https' if certs else 'http'}://127.0.0.1:{self.server_port}/secret"
         self.status: int | None = 200
         self.bodies: list[Any] = []
         self.refused: list[Any] = []
+        self.header_names: set[str] = set()
         self.released = threading.Event()
         threading.Thread(target=self.serve_forever, args=[0.02]).start()
 

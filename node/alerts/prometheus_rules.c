@@ -6,6 +6,7 @@
 #include "node/rules/rule_store.h"
 #include "node/service/alerting.h"
 #include "promql/promql_api.h"
+#include "sql/access/sql_rights.h"
 
 struct listing {
     struct sql_language_call *call;
@@ -154,9 +155,12 @@ static void run(struct sql_execution *x, void *listing)
     struct json_writer *j = &l->json;
     bool lists_rules = strcmp(l->call->argument, "rules") == 0;
     bool was_paused = sql_guard_pause();
-    if (alert_report_may_list(x)) {
+    const struct sql_settings *s = x->context->settings;
+    bool has_right = (sql_rights_on(s, s->database, "") & ACCESS_SELECT) != 0;
+    /* Grafana asks for every user. Empty lists therefore need neither a right nor a leader. */
+    if (has_right && rule_store_exists(x->context->catalog) && alert_report_may_list(x)) {
         l->alerts = alert_report_ask(x, REPORT_ALERTS);
-        if (lists_rules && rule_store_list(x->context, x->context->settings->database, &l->rules)) {
+        if (lists_rules && rule_store_list(x->context, s->database, &l->rules)) {
             l->runs = alert_report_ask(x, REPORT_RULES);
         }
     }
@@ -171,6 +175,13 @@ static void run(struct sql_execution *x, void *listing)
         (void)put_alerts(l, NULL);
     }
     json_end(j);
+    if (!has_right) {
+        json_key(j, "warnings");
+        json_begin_array(j);
+        json_str(j,
+                 "rules and alerts are left out, because they need SELECT on the whole database");
+        json_end(j);
+    }
     json_end(j);
     json_finish(j);
 }

@@ -50,7 +50,8 @@ static bool gives_up(const void *post)
 /* The errors of libcurl may quote the URL, so they are replaced. */
 static enum err_code send_post(struct post *p, struct bytes body, struct err *e)
 {
-    static const char headers[] = "content-type:application/json";
+    /* Without the empty header, libcurl waits a second for a server that sends no 100 Continue. */
+    static const char headers[] = "content-type:application/json\0expect:";
     const struct http_client_request request = {.peer = "the receiver",
                                                 .method = "POST",
                                                 .url = p->receivers->urls[p->url].url,

@@ -125,6 +125,12 @@ static bool is_value(const struct sql_column *column)
 static const char *judge_column(const struct sql_column *column)
 {
     enum sql_type type = column->type;
+    if (is_value(column) && type == SQL_INTERVAL) {
+        return "must be a number; extract(epoch FROM ...) gives the seconds of an interval";
+    }
+    if (is_value(column) && type == SQL_BOOL) {
+        return "must be a number; every row is an alert, so put the condition into WHERE or HAVING";
+    }
     if (is_value(column)) {
         return type >= SQL_INT2 && type <= SQL_FLOAT8 ? NULL : "must be a number";
     }
@@ -141,6 +147,22 @@ static const char *judge_column(const struct sql_column *column)
     return strcmp(column->name, "?column?") == 0 ? "needs a name; give it one with AS" : NULL;
 }
 
+static const char *find_likely_value(const struct sql_query *query)
+{
+    const char *name = "";
+    for (size_t i = 0; i < query->column_count; i++) {
+        const struct sql_column *column = &query->columns[i];
+        if (is_value(column)) {
+            return "";
+        }
+        bool is_computed = query->origins == NULL || query->origins[i].table_oid == 0;
+        if (is_computed && column->type >= SQL_INT2 && column->type <= SQL_INT8) {
+            name = column->name;
+        }
+    }
+    return name;
+}
+
 static void check_columns(struct evaluation *v, const struct sql_query *query)
 {
     struct bytes names = bytes_str("");
@@ -155,6 +177,7 @@ static void check_columns(struct evaluation *v, const struct sql_query *query)
         }
         names = promql_labels_set(&v->arena, names, bytes_str(column->name), PRESENT);
     }
+    v->q->likely_value = keep(bytes_str(find_likely_value(query)));
     v->q->labels = keep(promql_labels_set(&v->arena, names, bytes_str("value"), bytes_str("")));
 }
 
@@ -261,5 +284,6 @@ void rule_query_deinit(struct rule_query *q)
     sightings_deinit(&q->seen);
     mem_free((void *)(uintptr_t)q->labels.data);
     mem_free((void *)(uintptr_t)q->relations.data);
+    mem_free((void *)(uintptr_t)q->likely_value.data);
     *q = (struct rule_query){0};
 }

@@ -18,6 +18,8 @@ struct rule_query {
     struct sql_error error; /* if it is set, 'seen' is incomplete */
     struct bytes labels;    /* an example of the labels that the query gives */
     struct bytes relations; /* as in struct rule */
+    /* A computed integer column of a query without the column "value", or empty. */
+    struct bytes likely_value;
 };
 
 /* Reads 'view' with the rights and limits of 'settings'. Returns false if q->error is set. */

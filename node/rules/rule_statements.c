@@ -19,7 +19,7 @@
 #define NOTE(x, ...)                                                                               \
     sql_session_notice((x)->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, __VA_ARGS__)
 
-enum { ATTEMPTS_MAX = 5, QUOTED_SIZE_MAX = 100, READERS_NAMED_MAX = 10 };
+enum { ATTEMPTS_MAX = 5, QUOTED_SIZE_MAX = 100, RULES_NAMED_MAX = 10 };
 
 /* The rules that ALTER or DROP names. */
 struct target {
@@ -173,6 +173,16 @@ static void check_templates(struct sql_execution *x, const struct rule_query *q)
     }
 }
 
+static void check_value(struct sql_execution *x, const struct rule_query *q)
+{
+    if (q->likely_value.size > 0) {
+        WARN(x,
+             "alert \"%s\": column \"%.*s\" is a label, so each new number starts a new alert and "
+             "restarts FOR; name it value, or cast it to text if it identifies the alert",
+             q->rule->name, (int)q->likely_value.size, (const char *)q->likely_value.data);
+    }
+}
+
 static void check_receivers(struct sql_execution *x, const struct rule *r)
 {
     struct bytes unknown;
@@ -238,6 +248,7 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     check_receivers(x, &r);
     if (ok && !r.records && !sql_failed(x->context)) {
         check_templates(x, &q);
+        check_value(x, &q);
     }
     size_t count = q.seen.count;
     rule_query_deinit(&q);
@@ -473,28 +484,53 @@ void rule_export(struct sql_execution *x, const char *database, struct buf *out)
     rule_list_deinit(&rules);
 }
 
+/* The change may have taken effect, so an error here must not fail its statement. */
+static void list_for_warning(struct sql_execution *x, const char *database, struct rule_list *out)
+{
+    struct sql_context c;
+    sql_context_init(&c, x->context->settings, x->context->catalog);
+    (void)rule_store_list(&c, database, out);
+    sql_context_deinit(&c);
+}
+
 void rule_warn_of_readers(struct sql_execution *x, const struct table *t)
 {
     struct rule_list rules = {0};
     size_t count = 0;
     if (!table_is_temporary(t) && may_list(x, t->database)) {
-        /* The change may have taken effect, so an error here must not fail its statement. */
-        struct sql_context c;
-        sql_context_init(&c, x->context->settings, x->context->catalog);
-        (void)rule_store_list(&c, t->database, &rules);
-        sql_context_deinit(&c);
+        list_for_warning(x, t->database, &rules);
     }
     for (size_t i = 0; i < rules.count; i++) {
         const struct rule *r = rules.items[i];
         if (promql_labels_get(r->relations, bytes_str(t->name)).size > 0 &&
-            ++count <= READERS_NAMED_MAX) {
+            ++count <= RULES_NAMED_MAX) {
             WARN(x,
                  "rule \"%s\" reads \"%s\", and cannot work without it; replace or drop the rule",
                  r->name, t->name);
         }
     }
-    if (count > READERS_NAMED_MAX) {
-        WARN(x, "further rules that read \"%s\": %zu", t->name, count - READERS_NAMED_MAX);
+    if (count > RULES_NAMED_MAX) {
+        WARN(x, "further rules that read \"%s\": %zu", t->name, count - RULES_NAMED_MAX);
+    }
+    rule_list_deinit(&rules);
+}
+
+void rule_warn_of_author(struct sql_execution *x, uint64_t user, const char *name)
+{
+    struct rule_list rules = {0};
+    size_t count = 0;
+    list_for_warning(x, NULL, &rules);
+    for (size_t i = 0; i < rules.count; i++) {
+        const struct rule *r = rules.items[i];
+        if (r->author == user && may_list(x, r->database) && ++count <= RULES_NAMED_MAX) {
+            WARN(x,
+                 "rule \"%s\" of database \"%s\" runs as \"%s\", and cannot work without that "
+                 "user; replace or drop the rule",
+                 r->name, r->database, name);
+        }
+    }
+    if (count > RULES_NAMED_MAX) {
+        WARN(x, "further rules that run as \"%s\": %zu", name, count - RULES_NAMED_MAX);
     }
     rule_list_deinit(&rules);
 }

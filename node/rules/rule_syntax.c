@@ -29,6 +29,9 @@ const char *rule_parse_name(struct sql_parser *p)
     const char *name = p->token.kind == SQL_TOKEN_STRING ? sql_parse_string(p) : sql_parse_label(p);
     if (value_check_name("rule", bytes_str(name), NULL) != ERR_OK) {
         refuse(p, position, "a name must have 1 to 255 bytes, and no control character");
+    } else if (sql_at(p, ".")) {
+        refuse(p, position,
+               "a name with a dot needs quotes; to choose the database of a rule, run USE first");
     }
     return name;
 }
@@ -133,6 +136,8 @@ static void parse_query(struct sql_parser *p, struct rule *r)
         r->query = sql_parse_string(p);
     } else if (r->file[0] != '\0') {
         refuse(p, position, "a rule of a group needs AS PROMQL 'query'");
+    } else if (sql_at(p, "insert") || sql_at(p, "update") || sql_at(p, "delete")) {
+        refuse(p, position, "a rule cannot change rows; write a SELECT");
     } else {
         (void)sql_parse_select(p);
         r->offset_ms = 0;
@@ -177,6 +182,9 @@ struct rule_script *rule_parse_alert(struct sql_parser *p)
     struct sql_error *error = &p->arena->context->error;
     struct rule_script *s = sql_new(p->arena, 1, sizeof *s);
     s->file = "";
+    if (sql_at(p, "if not exists")) {
+        refuse(p, p->token.position, "IF NOT EXISTS is not supported; use CREATE OR REPLACE ALERT");
+    }
     parse_rule(p, s, &(struct rule){.every_ms = RULE_EVERY_MS});
     if (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
         sql_syntax_error(p);

@@ -14,6 +14,8 @@ struct sql_rule_hooks {
     void (*export)(struct sql_execution *x, const char *database, struct buf *out);
     /* Warns of the rules that read a relation which is being dropped or renamed. */
     void (*warn_of_readers)(struct sql_execution *x, const struct table *t);
+    /* Warns of the rules that run as a user who is being dropped. */
+    void (*warn_of_author)(struct sql_execution *x, uint64_t user, const char *name);
     /* Deletes the rules that a dropped database has left to a new one of its name. */
     void (*clear_database)(struct sql_execution *x, const char *database);
 };

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "proto/cluster_version.h"
+#include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/definitions.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
@@ -420,6 +421,14 @@ static void run_alter(struct sql_execution *x)
     sql_change_access(x, &body);
 }
 
+static void warn_of_rules(struct sql_execution *x, const char *name)
+{
+    if (!sql_failed(x->context) && has_user(x, name) && sql_rule_hooks()->warn_of_author != NULL) {
+        uint64_t id = access_find_user(x->context->settings->access, bytes_str(name))->id;
+        sql_rule_hooks()->warn_of_author(x, id, name);
+    }
+}
+
 static void run_drop(struct sql_execution *x)
 {
     const struct user_statement *u = x->tree;
@@ -433,6 +442,7 @@ static void run_drop(struct sql_execution *x)
                                "user \"%s\" does not exist, skipping", name);
         }
         sql_put_access_change(x, change, name, &body);
+        warn_of_rules(x, name);
     }
     sql_change_access(x, &body);
 }
