@@ -129,6 +129,8 @@ ROUTES: list[tuple[str, str, set[str], int]] = [
     ("POST /prometheus/plant/api/v1/read", "\2\4\12\0", READER, 200),
     ("GET /prometheus/plant/api/v1/query?query=m", "", READER, 200),
     ("POST /prometheus/plant/api/v1/labels", "", READER, 200),
+    ("POST /prometheus/plant/api/v1/admin/tsdb/delete_series?match[]=gone", "", OWNER, 204),
+    ("PUT /prometheus/plant/api/v1/admin/tsdb/delete_series?match[]=gone", "", OWNER, 204),
     ("POST /write?db=fresh", LINE, ADMIN, 204),
     ("GET /query?q=SHOW+DATABASES", "", USERS, 200),
     ("GET /query?q=SHOW+RETENTION+POLICIES+ON+plant", "", PLANT, 200),

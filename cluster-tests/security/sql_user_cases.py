@@ -118,6 +118,10 @@ CASES = [
              "SHOW ALL CLUSTER SETTINGS", f"show cluster setting: SHOW {RULE}", "SHOW USERS",
              "SHOW GRANTS", "SHOW TOKENS", "SHOW CARDINALITY", "listen: LISTEN c",
              "unlisten: UNLISTEN c", "create schema: CREATE SCHEMA IF NOT EXISTS public"),
+    Case("show quotas", "SHOW QUOTAS", ALL),
+    Case("show cardinality by metric", "SHOW CARDINALITY BY METRIC", READERS),
+    Case("show cardinality by label", "SHOW CARDINALITY BY LABEL", READERS),
+    Case("alter database", "ALTER DATABASE plant RESET max_series", ADMIN),
 
     *both("create database", "create ts database", ADMIN, "n", after=DROP_DATABASE),
     *both("drop database", "drop ts database", ADMIN, "n", before="CREATE DATABASE n",
