@@ -116,8 +116,8 @@ static inline uint64_t nonce_of(void *context, uint64_t start_counter)
     return start_counter == 7 ? 77 : 0;
 }
 
-static const struct peer_events events = {on_hello,   on_up,      on_down, on_dead,
-                                          on_message, on_refused, nonce_of};
+static const struct peer_events events = {on_hello,   on_up, on_down,    on_dead,
+                                          on_message, NULL,  on_refused, nonce_of};
 
 static inline void node_open(struct fixture *f, size_t i, const char *listen)
 {
