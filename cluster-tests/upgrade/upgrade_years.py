@@ -146,11 +146,13 @@ class Upgrade(unittest.TestCase):
     def test_the_answers_stay_and_the_costs_fall(self):
         c = self.cluster
         before, series = self.costs(), self.metric("series")
+        c.variables = {0: {"TIDEMARK_TEST_PAGED_KEYS": "true"}}
         c.restart(0, NEW, signal.SIGKILL)
         for leader in (1, 0):
             c.lead(leader)
             c.psql("CHECKPOINT")
             self.check(4)
+        self.assertGreater(web.metrics(c.https[0])["tidemark_index_disk_bytes"], 0)
         for node in (1, 2):
             c.restart(node, NEW)
         c.finalize()
