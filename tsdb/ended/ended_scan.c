@@ -30,6 +30,10 @@ void ended_scan_init(struct ended_scan *s, const struct tsdb_view *v, const stru
                              .ended = series_set_ended(set),
                              .index = v->index,
                              .woken_count = series_set_woken_count(set, v->index)};
+    /* The view may have other files under the numbers of a table that it lacks. */
+    if (s->ended != NULL && catalog_version(v->version->catalog, t) == NULL) {
+        s->version = NULL;
+    }
     s->file_end = s->ended != NULL ? s->ended->count : 0;
     for (size_t i = 0; s->ended != NULL && i < choice.value_count; i++) {
         buf_reset(&s->tags);
@@ -96,6 +100,10 @@ static bool may_have_value(const struct ended_scan *s, struct bytes low, struct 
 
 static void open_page(struct ended_scan *s, size_t page)
 {
+    if (s->version == NULL) {
+        (void)err_set(&s->failure, ERR_UNAVAILABLE, "the snapshot lacks the table; retry");
+        return;
+    }
     struct ended_head *head = s->ended->files[s->file].head;
     const struct ended_image *image = s->version->frozen != NULL ? s->version->frozen->ended : NULL;
     while (image != NULL && image->head != head) {
@@ -104,10 +112,9 @@ static void open_page(struct ended_scan *s, size_t page)
     struct part *file = ended_part(s->version->parts, head->number);
     s->record = (struct ended_record){0};
     s->in = (struct cursor){0};
+    CHECK(image != NULL || file != NULL);
     if (image != NULL) {
         s->in = cursor_of(ended_image_page(image, page));
-    } else if (file == NULL) {
-        (void)err_set(&s->failure, ERR_UNAVAILABLE, "the table is newer than the snapshot; retry");
     } else if (ended_file_read_page(file, page, &s->records, &s->failure) == ERR_OK) {
         s->in = cursor_of(buf_bytes(&s->records));
     } else if (ended_is_weakened(s->ended->weaken, ENDED_WEAKEN_UNREADABLE)) {

@@ -27,3 +27,21 @@ TEST(ended_scan, a_corrupt_file_fails_only_the_scans_of_its_times)
     tsdb_view_unpin(v);
     fixture_close(&f);
 }
+
+TEST(ended_scan, a_view_reads_no_file_for_a_table_that_it_lacks)
+{
+    struct fixture f = open_ended(3, 0);
+    struct table *dropped = table_ref(table_m(&f));
+    EXPECT_OK(drop_table(&f, "m"));
+    EXPECT_OK(create_table(&f, "m"));
+    EXPECT_OK(put_hosts(&f, 5, 8, 10));
+    retire_all(&f);
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, dropped, series_all());
+    EXPECT(ended_scan_next(&scan) == NULL);
+    EXPECT_ERR(ended_scan_end(&scan, &f.err), ERR_UNAVAILABLE);
+    tsdb_view_unpin(v);
+    table_unref(dropped);
+    fixture_close(&f);
+}
