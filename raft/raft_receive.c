@@ -208,13 +208,13 @@ static void note_contact(struct replica *r, uint64_t id)
 /* On a slow link, heartbeats and their responses wait behind long messages. The bytes of such a
  * message therefore stand in for a neutral heartbeat or its response, which state nothing about a
  * log and confirm no read. That ends once the peer's own clock shows that it has sent neither for an
- * election timeout, so a former leader that serves a snapshot prevents no election. */
+ * election timeout, so a former leader that serves a snapshot prevents no election. A peer without a clock gets no such credit, because it would never end. */
 void raft_receive_arriving(struct replica *r, const struct event *event)
 {
     CHECK(event->type == EVENT_ARRIVING);
     struct raft_peer *peer = raft_peer_find(r, event->id);
     uint64_t term = raft_current_term(&r->core);
-    if (peer == NULL || term == 0 || peer->contact.term != term ||
+    if (peer == NULL || term == 0 || peer->contact.term != term || event->peer_clock_ms == 0 ||
         r->now_ms - peer->contact.ms < r->options.heartbeat_ms) {
         return;
     }

@@ -100,6 +100,19 @@ TEST(raft_flight, arriving_bytes_keep_a_follower_unless_its_leader_has_stopped_l
     single_close(&s);
 }
 
+TEST(raft_flight, arriving_bytes_of_a_peer_without_a_clock_prevent_no_election)
+{
+    struct single s;
+    single_open(&s, &(struct single_options){.count = 3});
+    EXPECT_OK(single_heartbeat(&s, 2, 2, 0, 0, 0));
+    for (int i = 0; i < 150; i++) {
+        EXPECT_OK(single_tick(&s, 20));
+        EXPECT_OK(single_step(&s, &(struct event){.type = EVENT_ARRIVING, .id = 2}));
+    }
+    EXPECT(single_sent_count(&s, 3, RAFT_REQUEST_VOTE) > 0);
+    single_close(&s);
+}
+
 TEST(raft_flight, arriving_bytes_keep_a_leader_but_confirm_no_read_and_commit_nothing)
 {
     struct single s;
