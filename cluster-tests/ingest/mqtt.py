@@ -17,6 +17,7 @@ import unittest
 
 from mqtt_nodes import MOSQUITTO, Broker, Subscriber, packet
 from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, free_ports, take_programs
+from harness.receiver import Receiver
 
 PROGRAMS = take_programs()
 IS_FULL = FULL
@@ -84,6 +85,12 @@ class Case(unittest.TestCase):
 
 
 class Messages(Case):
+    @classmethod
+    def setUpClass(cls):
+        chat = cls.enterClassContext(Receiver())  # the alerts of the guide notify it
+        cls.OPTIONS = {"flags": [f"--webhook=chat={chat.url}"]}
+        super().setUpClass()
+
     def test_the_three_formats_of_one_file(self):
         subscriber = self.subscribed(self.config(
             json={"topic": "site/{site}/{device}", "table": "j", "time": "ts", "tags": ["kind"]},

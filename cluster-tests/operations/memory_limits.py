@@ -65,12 +65,19 @@ class Writer(threading.Thread):
 
 
 def wide_table(name, count, key="PRIMARY KEY (ts)"):
-    columns = ", ".join(f"v{i} int" for i in range(count))
+    columns = ", ".join(f"v{i} bigint, b{i} bool" for i in range(count // 2))
     return f"CREATE TABLE {name} (ts timestamptz, {columns}, {key})"
 
 
+def padding(name):
+    """Names and nulls for the booleans. A write of over half the columns takes memory for all."""
+    places = range({"wide": 1000, "medium": 100}[name] // 2)
+    return "".join(f", b{i}" for i in places), ", NULL" * len(places)
+
+
 def sparse_rows(name, count, first=0):
-    return (f"INSERT INTO {name} (ts, v7) SELECT to_timestamp(n), 1 "
+    columns, nulls = padding(name)
+    return (f"INSERT INTO {name} (ts, v7{columns}) SELECT to_timestamp(n), 1{nulls} "
             f"FROM generate_series({first + 1}, {first + count}) n")
 
 
@@ -218,10 +225,11 @@ class Limits(unittest.TestCase):
         self.nodes.wait("the large node to lead", first_leads)
         c = self.connect(0)
         c.execute(wide_table("wide", 1000, "host text, PRIMARY KEY (ts, host)"))
+        columns, nulls = padding("wide")
         with self.fails_with("54000", "least memory"):
-            c.execute("INSERT INTO wide (ts, host) SELECT to_timestamp(n), 'a' "
+            c.execute(f"INSERT INTO wide (ts, host{columns}) SELECT to_timestamp(n), 'a'{nulls} "
                       "FROM generate_series(1, 12000) n")
-        lines = "".join(f"wide,host=h{n} v7=1i 1000000000\n" for n in range(850))
+        lines = "".join(f"wide,host=h{n} v7=1i,b{n % 500}=t 1000000000\n" for n in range(850))
         with self.assertRaisesRegex(web.StatusError, "least memory"):
             web.post(self.nodes.https[0], "/write?db=defaultdb", lines).check()
         c.execute("INSERT INTO wide (ts, host) VALUES ('2026-03-01', 'a')")

@@ -67,6 +67,10 @@ NEW_USER = "CREATE USER n PASSWORD 'n'"
 DROP_USER = "DROP USER IF EXISTS n"
 DROP_DATABASE = "DROP DATABASE IF EXISTS n CASCADE"
 RULE = "CLUSTER SETTING ts.dedup.rule"
+ALERT = "a PAUSED AS SELECT v AS value FROM t WHERE false"
+DROP_ALERT = "DROP ALERT IF EXISTS a"
+RULE_FILE = "f (GROUP g (ALERT b PAUSED AS PROMQL 'up == 0'))"
+DROP_RULES = "DROP RULES IF EXISTS f"
 
 CASES = [
     Case("", "SELECT 1", ALL),
@@ -118,6 +122,15 @@ CASES = [
              "SHOW ALL CLUSTER SETTINGS", f"show cluster setting: SHOW {RULE}", "SHOW USERS",
              "SHOW GRANTS", "SHOW TOKENS", "SHOW CARDINALITY", "listen: LISTEN c",
              "unlisten: UNLISTEN c", "create schema: CREATE SCHEMA IF NOT EXISTS public"),
+    *both("create alert", "create or replace alert", OWNERS, ALERT, after=DROP_ALERT),
+    *both("create rules", "create or replace rules", OWNERS, RULE_FILE, after=DROP_RULES),
+    Case("alter alert", "ALTER ALERT a PAUSE", OWNERS, f"CREATE ALERT {ALERT}", DROP_ALERT),
+    Case("drop alert", "DROP ALERT a", OWNERS, f"CREATE ALERT {ALERT}", DROP_ALERT),
+    Case("drop rules", "DROP RULES f", OWNERS, f"CREATE RULES {RULE_FILE}", DROP_RULES),
+    Case("show rules", "SHOW RULES", READERS),
+    Case("show alerts", "SHOW ALERTS", READERS),
+    Case("show receivers", "SHOW RECEIVERS", ALL),
+    Case("show health alerts", "SHOW HEALTH ALERTS", ADMIN),
     Case("show quotas", "SHOW QUOTAS", ALL),
     Case("show cardinality by metric", "SHOW CARDINALITY BY METRIC", READERS),
     Case("show cardinality by label", "SHOW CARDINALITY BY LABEL", READERS),
