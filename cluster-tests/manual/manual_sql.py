@@ -5,6 +5,9 @@ manual_sql.py PROGRAMS [-k PAGE]
 
 The examples use the tables of docs/sql.md, so a page that does not create the table cpu starts with
 the examples of that page. Each block has its own connection. An error or a warning fails the test.
+
+A page of docs/reference/ runs if it has a "result" block, which must be the output of the "sql"
+block before it. These pages start with the example data of sql-queries.md.
 """
 
 import pathlib
@@ -64,6 +67,35 @@ class Manual(unittest.TestCase):
 for name, page in PAGES.items():
     if examples_of(page):
         setattr(Manual, f"test_{name.replace('-', '_')}", lambda self, page=page: self.play(page))
+
+
+class Reference(unittest.TestCase):
+    FOLDER = ROOT / "docs" / "reference"
+    EXAMPLE = re.compile(r"^```sql\n(.*?)^```\n(?:\n```result\n(.*?)^```$)?",
+                         re.MULTILINE | re.DOTALL)
+
+    def output_of(self, node, example):
+        done = subprocess.run(node.command("sql", "--format=table"), input=example, text=True,
+                              capture_output=True, timeout=WAIT_SECONDS, check=False)
+        self.assertEqual(done.returncode, 0, example + done.stderr)
+        self.assertNotIn("warning", done.stderr.lower(), example)
+        return "".join(line.rstrip() + "\n" for line in done.stdout.splitlines())
+
+    def test_the_results_are_those_of_a_node(self):
+        data = examples_of((self.FOLDER / "sql-queries.md").read_text())[0]
+        paths = [p for p in sorted(self.FOLDER.glob("*.md")) if "```result" in p.read_text()]
+        self.assertTrue(paths)
+        for path in paths:
+            page = path.read_text()
+            examples = [found for found in self.EXAMPLE.findall(page) if found[0] != data]
+            with self.subTest(path.name), SqlCluster(PROGRAMS) as node:
+                self.assertEqual(sum(bool(r) for _, r in examples), page.count("```result"))
+                self.output_of(node, data)
+                for example, result in examples:
+                    output = self.output_of(node, example)
+                    if result:
+                        self.assertEqual(output, result, example)
+
 
 if __name__ == "__main__":
     unittest.main(verbosity=2)
