@@ -21,8 +21,9 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_alerts.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.docker.alerts PROPERTIES SKIP_RETURN_CODE 77)
 
-    # The commands that the README and the tutorial show.
-    foreach(page README.md docs/tutorial.md)
+    # The commands that the README, the tutorial and the walks show.
+    foreach(page README.md docs/tutorial.md docs/devices.md docs/metrics-walk.md
+            docs/cluster-walk.md)
         cmake_path(GET page STEM name)
         string(TOLOWER ${name} name)
         tidemark_add_ctest(cluster.manual.${name} cluster 600

@@ -173,7 +173,7 @@ class Cells(unittest.TestCase):
                          "ON CONFLICT (time, host) DO UPDATE SET v = excluded.v")
         self.expect_values(("a", 5), ("b", 2), ("c", 6))
 
-    @trial("line protocol, beside defaults, checks, foreign keys and `jsonb`")
+    @trial("line protocol into a table that is not plain")
     def lines(self):
         self.create_strict()
         lines = (f't,host=a site=1i,doc="{{\\"k\\": 1}}",load=3i {DAY}\n'
@@ -185,7 +185,7 @@ class Cells(unittest.TestCase):
             self.assertRegex(response.read().decode(), "partial write.*foreign key")
         self.expect_only_the_good_row()
 
-    @trial("JSON, beside the same")
+    @trial("JSON into a table that is not plain")
     def json_lines(self):
         self.create_strict()
         records = (f'{{"time": {DAY}, "host": "a", "site": 1, "doc": {{"k": 1}}, "load": 3}}\n'
@@ -198,7 +198,7 @@ class Cells(unittest.TestCase):
             self.assertRegex(response.read().decode(), "foreign key.*check constraint")
         self.expect_only_the_good_row()
 
-    @trial("`tidemark import`, beside the same")
+    @trial("`tidemark import` into a table that is not plain")
     def csv(self):
         self.create_strict()
         path = pathlib.Path(self.nodes.folder, f"{self.database}.csv")
@@ -208,7 +208,7 @@ class Cells(unittest.TestCase):
         self.assertRegex(done.stderr, "(?s)foreign key.*check constraint")
         self.expect_only_the_good_row()
 
-    @trial("gRPC's `Write`, beside the same")
+    @trial("gRPC's `Write` into a table that is not plain")
     def write(self):
         self.create_strict()
         with Grpc(self.nodes, self.node) as client:

@@ -30,6 +30,7 @@ from test_compose import (COMPOSE_FILE, Cluster, Failure, compose_command,  # no
 
 BLOCK = re.compile(r"^```console\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 COMPOSE = "docker compose"
+OTHER_PORTS = ("7071", "1884", "9000", "9070", "9071", "9072")  # compose publishes none of them
 
 
 @dataclasses.dataclass
@@ -98,7 +99,10 @@ class Shell:
         self.process.wait()
 
 
-def environment_of(cluster, ports):
+def environment_of(cluster, ports, page):
+    listeners = {"CLIENT": "7070", "PEER": "7071", "HTTP": "8080", "SQL": "26257"}
+    if "tidemarkd --config" in page:  # the variables would override the addresses in its files
+        listeners = {}
     return {**cluster.environment,
             "PATH": f"{cluster.programs}{os.pathsep}{os.environ['PATH']}",
             "no_proxy": "127.0.0.1",
@@ -107,10 +111,8 @@ def environment_of(cluster, ports):
             "TIDEMARK_FORMAT": "table",  # as on a terminal
             "TIDEMARK_TIMEOUT": "60s",
             "TIDEMARK_ENDPOINTS": f"127.0.0.1:{ports['7070']}",
-            "TIDEMARK_LISTEN_CLIENT": f"127.0.0.1:{ports['7070']}",
-            "TIDEMARK_LISTEN_PEER": f"127.0.0.1:{ports['7071']}",
-            "TIDEMARK_LISTEN_HTTP": f"127.0.0.1:{ports['8080']}",
-            "TIDEMARK_LISTEN_SQL": f"127.0.0.1:{ports['26257']}",
+            **{f"TIDEMARK_LISTEN_{name}": f"127.0.0.1:{ports[port]}"
+               for name, port in listeners.items()},
             "PSQLRC": os.devnull}
 
 
@@ -140,14 +142,16 @@ def main():
 
     cluster = Cluster(None, options.programs)
     ports = {"7070": cluster.ports["n1"], "7080": cluster.ports["n2"], "7090": cluster.ports["n3"],
-             "7071": free_ports(1, cluster)[0], "8080": cluster.http_ports["n1"],
+             "8080": cluster.http_ports["n1"],
+             **dict(zip(OTHER_PORTS, free_ports(len(OTHER_PORTS), cluster))),
              **dict(zip(("26257", "26258", "26259"), cluster.sql_ports.values()))}
     page = re.sub(rf"\b({'|'.join(ports)})\b", lambda found: str(ports[found[0]]),
                   options.page.read_text())
     for number in (signal.SIGALRM, signal.SIGTERM, signal.SIGINT):
         signal.signal(number, interrupted)
     with tempfile.TemporaryDirectory(prefix=cluster.project) as folder:
-        shell = Shell(pathlib.Path(folder), {**environment_of(cluster, ports), "TMPDIR": folder})
+        shell = Shell(pathlib.Path(folder),
+                      {**environment_of(cluster, ports, page), "TMPDIR": folder})
         try:
             signal.alarm(options.limit)
             play(steps_of(page), shell, cluster)
