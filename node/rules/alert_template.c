@@ -154,9 +154,10 @@ static bool run_command(struct expansion *x, struct bytes *rest, bool is_piped,
     size_t count = 0;
     struct bytes name = take_word(rest);
     for (struct bytes word = take_word(rest); word.size > 0; word = take_word(rest)) {
-        if (count == ARGUMENTS_MAX || !read_operand(x, word, &args[count++])) {
+        if (count == ARGUMENTS_MAX || !read_operand(x, word, &args[count])) {
             return false;
         }
+        count++;
     }
     if (is_piped) {
         args[count++] = *value;

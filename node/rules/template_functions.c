@@ -135,7 +135,7 @@ static bool humanize(struct bytes name, struct template_value v, struct buf *out
 
 /* --- printf --- */
 
-static bool accept(struct cursor *in, char c)
+static bool accept(struct cursor *in, uint8_t c)
 {
     return in->size > 0 && in->data[0] == c && cursor_u8(in) != 0;
 }
@@ -195,7 +195,9 @@ static bool put_formatted(const struct template_value *args, size_t count, struc
         uint8_t c = cursor_u8(&format);
         if (c != '%' || accept(&format, '%')) {
             buf_put_u8(out, c);
-        } else if (next == count || !put_verb(&format, args[next++], out)) {
+        } else if (next < count && put_verb(&format, args[next], out)) {
+            next++;
+        } else {
             return false;
         }
     }

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "base/check.h"
 #include "base/text/ascii.h"
 #include "base/text/digits.h"
 #include "proto/cluster_version.h"
@@ -88,6 +89,7 @@ struct catalog_share quota_share_of(const struct table *t)
 enum err_code quota_check_exchange(const struct catalog *c, const struct table *removed,
                                    const struct table *added, struct err *e)
 {
+    CHECK(added != NULL);
     struct catalog_share before = quota_share_of(removed);
     struct catalog_share after = quota_share_of(added);
     struct quota_meter tables = quota_meter_of(c, bytes_str(added->database), QUOTA_TABLES);

@@ -150,6 +150,7 @@ static struct part *find_old_file(const struct part_set *parts, const struct par
 /* Equal pages share their files. A page whose index another one has taken gets none. */
 static size_t plan_files(struct page_plan *p, const struct part_set *parts, const struct page *x)
 {
+    CHECK(p->planned != NULL);
     const struct bytes content = range_of(p, x->offset, x->size);
     const struct planned_file *last = p->count > 0 ? &p->planned[p->count - PAGE_COPIES] : NULL;
     if (last != NULL && last->info.index_until == x->info.index_until) {

@@ -298,11 +298,14 @@ static void confirm(struct series_sweep *s, struct probe *p, const struct compac
     size_t at = 0;
     for (; s->checked < f->count && left > 0; s->checked++, left--) {
         const struct table *t = compaction_rules_table(tables, f->table_ids[s->checked]);
+        if (t == NULL) {
+            continue;
+        }
         uint64_t id = f->ids[s->checked];
-        const struct series *series = t == NULL ? NULL : find_near(t->series, id, &at);
+        const struct series *series = find_near(t->series, id, &at);
         unsigned vgroup = f->vgroups.data[s->checked];
         const struct series ended = {.id = id, .vgroup = vgroup & 7};
-        if (series == NULL && t != NULL && is_not_active(&live, t, id)) {
+        if (series == NULL && is_not_active(&live, t, id)) {
             series = &ended;
         }
         if (series != NULL && is_empty(p, t, series)) {
