@@ -129,6 +129,7 @@ static bool is_listed(struct probe *p, const struct table *t, const struct serie
 
 static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
 {
+    CHECK(t != NULL);
     if (p->table != t) {
         leave_table(p);
         p->table = t;
