@@ -270,7 +270,7 @@ static bool is_unfinished(const struct storage *s)
 static enum err_code check_segment_size(const struct storage *s, const struct storage_options *o,
                                         struct err *e)
 {
-    uint64_t size = storage_segment_size(s);
+    uint64_t size = control_get(s->control)->segment_size;
     if (!o->segment_size_given || o->segment_size == size) {
         return ERR_OK;
     }
@@ -420,6 +420,7 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
         code = open_promises(s, o, e);
     }
     if (code == ERR_OK) {
+        s->segment_size = control_get(s->control)->segment_size;
         code = sync_data_dir(s, e);
     }
     if (code == ERR_OK) {
@@ -537,7 +538,7 @@ const char *storage_tsdb_dir(const struct storage *s)
 
 uint64_t storage_segment_size(const struct storage *s)
 {
-    return control_get(s->control)->segment_size;
+    return s->segment_size;
 }
 
 /* --- on the log lane --- */

@@ -25,6 +25,7 @@ struct storage {
     struct file *lock;
     struct hard_state_file *hard;
     struct control_file *control;
+    uint64_t segment_size; /* a copy for other threads, because LANE_LOG rewrites 'control' */
     struct log_state logs[LOG_COUNT];
     struct storage_log_settings log_settings;
     int recovery_mode; /* enum wal_recovery_mode; -1: as in the control file */
