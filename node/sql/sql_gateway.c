@@ -252,6 +252,19 @@ static void read_figures(struct sql_channel *c)
     member_host(m)->submit(member_host(m)->context, &c->job);
 }
 
+static void done_errand(void *channel)
+{
+    answer(channel, ERR_OK, "");
+}
+
+static void start_errand(struct sql_channel *c)
+{
+    struct sql_errand *errand = c->request->errand;
+    errand->done = done_errand;
+    errand->channel = c;
+    errand->start(errand, c->gateway->owner);
+}
+
 static void ask(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
@@ -308,6 +321,9 @@ static void ask(struct sql_channel *c)
         break;
     case SQL_REQUEST_LOCK_LIST:
         member_list_locks(m, &c->member_request);
+        break;
+    case SQL_REQUEST_ERRAND:
+        start_errand(c);
         break;
     case SQL_REQUEST_TIER:
         if (r->tier.action == SQL_TIER_NOW) {
@@ -446,6 +462,10 @@ void sql_channel_deinit(struct sql_channel *c)
 void sql_channel_sweep(struct sql_channel *c)
 {
     if (c->state == CHANNEL_ASKED && c->abandoned) {
+        if (c->request->kind == SQL_REQUEST_ERRAND) {
+            c->request->errand->cancel(c->request->errand);
+            return;
+        }
         if (c->request->kind == SQL_REQUEST_LOCK) {
             member_lock_cancel(c->gateway->member, &c->request->lock);
         } else {

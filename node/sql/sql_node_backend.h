@@ -42,6 +42,17 @@ enum sql_request_kind {
     SQL_REQUEST_LOCK,      /* member_lock() */
     SQL_REQUEST_LOCK_LIST, /* member_list_locks(), appended to 'status' */
     SQL_REQUEST_TIER,      /* member_tier_now() or member_tier_dismiss() */
+    SQL_REQUEST_ERRAND,
+};
+
+/* Work on the loop that a layer above the gateway does for a SQL thread, which waits for it. */
+struct sql_errand {
+    /* These run on the loop. 'owner' is that of the SQL server. */
+    void (*start)(struct sql_errand *errand, void *owner);
+    void (*cancel)(struct sql_errand *errand); /* may be called repeatedly, until done() */
+    /* Set by the gateway. The errand calls done(channel) once, also if it was cancelled. */
+    void (*done)(void *channel);
+    void *channel;
 };
 
 /* One attempt at a request from a SQL thread to the node, and its reply. */
@@ -63,6 +74,7 @@ struct sql_request {
     struct bytes for_peers;
     uint64_t peers_deadline_ms;
     struct sql_tier_call tier;
+    struct sql_errand *errand;
     struct lock_call lock;          /* the node sets its done() and its context */
     bool (*gives_up)(void *caller); /* polled while waiting; true abandons the request */
     void *caller;

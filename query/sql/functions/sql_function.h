@@ -232,6 +232,7 @@ extern const struct sql_function_set sql_stats_functions;
 extern const struct sql_function_set sql_sketch_functions;
 extern const struct sql_function_set sql_hyperloglog_functions;
 extern const struct sql_function_set sql_candlestick_functions;
+extern const struct sql_function_set sql_state_agg_functions;
 
 /* Adds the functions of a component above this one. A process can register one set, and does so
  * before it starts a thread. */

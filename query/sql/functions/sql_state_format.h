@@ -40,7 +40,9 @@
  *   CANDLESTICK   open point | high, low and close: each its time minus that of open, signed, and
  *                 f64 | has volume u8 | [volume f64 | sum of price * volume f64]
  *   UDDSKETCH     see summaries/sql_sketch.h
- *   HYPERLOGLOG   see summaries/hyperloglog.c */
+ *   HYPERLOGLOG   see summaries/hyperloglog.c
+ *   GAUGE         as COUNTER, without resets
+ *   STATE_AGG     see summaries/state_agg.c */
 #ifndef TIDEMARK_SQL_FUNCTIONS_SQL_STATE_FORMAT_H
 #define TIDEMARK_SQL_FUNCTIONS_SQL_STATE_FORMAT_H
 
@@ -65,6 +67,8 @@ enum sql_state_format {
     SQL_FORMAT_CANDLESTICK = 15,
     SQL_FORMAT_UDDSKETCH = 16,
     SQL_FORMAT_HYPERLOGLOG = 17,
+    SQL_FORMAT_GAUGE = 18,
+    SQL_FORMAT_STATE_AGG = 19,
 };
 
 enum { SQL_STATE_VERSION = 1, SQL_STATE_HEADER_SIZE = 2 };

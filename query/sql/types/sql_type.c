@@ -67,6 +67,8 @@ static const struct type_entry types[SQL_TYPE_END] = {
     [SQL_UDDSKETCH] = TYPE("uddsketch", "uddsketch", 16306, 16307, -1, 'U', SQL_AS_TEXT),
     [SQL_HYPERLOGLOG] = TYPE("hyperloglog", "hyperloglog", 16308, 16309, -1, 'U', SQL_AS_TEXT),
     [SQL_CANDLESTICK] = TYPE("candlestick", "candlestick", 16310, 16311, -1, 'U', SQL_AS_TEXT),
+    [SQL_GAUGE] = TYPE("gaugesummary", "gaugesummary", 16312, 16313, -1, 'U', SQL_AS_TEXT),
+    [SQL_STATE_AGG] = TYPE("stateagg", "stateagg", 16314, 16315, -1, 'U', SQL_AS_TEXT),
 };
 
 static bool is_array(enum sql_type type)

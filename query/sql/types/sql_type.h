@@ -63,6 +63,8 @@ enum sql_type {
     SQL_UDDSKETCH,
     SQL_HYPERLOGLOG,
     SQL_CANDLESTICK,
+    SQL_GAUGE, /* from here on, a stored value needs cluster version 5 */
+    SQL_STATE_AGG,
     SQL_TYPE_END,
 
     /* Only in the signatures of functions. */
@@ -170,7 +172,7 @@ enum sql_type sql_type_element(enum sql_type type);
 
 static inline bool sql_type_is_summary(enum sql_type type)
 {
-    return type >= SQL_TIME_WEIGHT && type <= SQL_CANDLESTICK;
+    return type >= SQL_TIME_WEIGHT && type <= SQL_STATE_AGG;
 }
 
 /* Whether the type has the same text and binary forms as bytea. */
