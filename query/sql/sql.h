@@ -47,7 +47,8 @@ struct sql_bind_options {
      * caller checks the number of columns. */
     const struct sql_column *targets;
     size_t target_count;
-    bool may_define; /* functions such as create_hypertable() are allowed */
+    bool may_define;    /* functions such as create_hypertable() are allowed */
+    bool wants_history; /* a user wrote the query, so it may read the history of KEEP */
     /* More queries of the same statement follow, so a parameter that this query does not use stays
      * SQL_NONE. */
     bool is_part;

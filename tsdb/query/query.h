@@ -185,6 +185,8 @@ struct tsdb_query {
     /* Not 0: the scan gives the content of this materialized view. That includes the frozen buckets
      * which start in the time range, and nothing past the view's retention. */
     uint64_t rollup_id;
+    /* A partial scan takes expired times from the table's history (tsdb/rollup/history_read.h). */
+    bool reads_history;
 };
 
 #endif

@@ -128,6 +128,15 @@ struct sql_rollup_read {
     struct sql_list unused_views;        /* texts for EXPLAIN */
 };
 
+/* How a scan treats the times whose rows have expired (executor/scan/scan_history.h). */
+struct sql_history_read {
+    bool is_wanted;  /* a user's query reads the table; internal reads see only rows */
+    bool has_levels; /* and the table has KEEP */
+    /* The partial aggregates need only the newest row of a series, if it has one. */
+    bool newest_suffices;
+    const char *obstacle; /* why the aggregation above needs rows; may be NULL */
+};
+
 /* The work that a table scan pushes down to the storage engine. The 'conditions' and 'order' of the
  * scan's plan node read only tags. They select and sort the series. */
 struct sql_scan {
@@ -149,6 +158,7 @@ struct sql_scan {
     struct sql_list key_filters; /* the runtime join filters of the filter node above the scan */
     struct sql_key_order key_order;
     struct sql_rollup_read rollup;
+    struct sql_history_read history;
 };
 
 enum sql_plan_kind {
@@ -305,6 +315,8 @@ struct sql_program {
     uint32_t subquery_count;
     bool may_define; /* the statement may call functions that change the schema (SQL_DEFINES) */
     bool defines;
+    bool wants_history; /* see struct sql_bind_options */
+    bool has_history;   /* a scan has history.has_levels */
     /* The statement uses a system table or function that describes stored tables. */
     bool reads_catalog;
     bool is_volatile; /* the statement calls a volatile function */
