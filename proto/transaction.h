@@ -60,6 +60,7 @@ struct series_change {
     int64_t first; /* the time range; both 'first' and 'last' are inclusive */
     int64_t last;
     struct bytes lasts; /* optional end times per series; see transaction_last_of() */
+    struct bytes ids;   /* in place of keys; see tsdb/ended/id_selection.h */
     uint64_t row_count; /* rows that the delete saw; 0: unknown */
     size_t key_count;   /* set by transaction_read_change() */
 };
