@@ -15,6 +15,7 @@ void rollup_change_put(struct buf *body, const struct rollup_change *change)
     wire_put_fixed64(body, PB_ROLLUP_CHANGE_FIRST, (uint64_t)change->first);
     wire_put_fixed64(body, PB_ROLLUP_CHANGE_LAST, (uint64_t)change->last);
     wire_put_uint(body, PB_ROLLUP_CHANGE_TIME_MS, change->time_ms);
+    wire_put_uint(body, PB_ROLLUP_CHANGE_INDEX, change->index);
 }
 
 void rollup_change_put_key(struct buf *body, struct bytes key)
@@ -40,10 +41,12 @@ enum err_code rollup_change_read(struct bytes body, struct rollup_change *out, s
         wire_to_sfixed64(PB_ROLLUP_CHANGE_FIRST, &out->first),
         wire_to_sfixed64(PB_ROLLUP_CHANGE_LAST, &out->last),
         wire_to_uint(PB_ROLLUP_CHANGE_TIME_MS, &out->time_ms),
+        wire_to_uint(PB_ROLLUP_CHANGE_INDEX, &out->index),
         wire_to_count(PB_ROLLUP_CHANGE_KEYS, &item_count),
         wire_to_count(PB_ROLLUP_CHANGE_RECORDS, &item_count),
     };
-    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_DISCARD) {
+    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_UNFREEZE ||
+        (out->index != 0 && action != ROLLUP_UNFREEZE)) {
         return err_set(e, ERR_INVALID, "the change of a materialized view is malformed");
     }
     out->action = (enum rollup_action)action;

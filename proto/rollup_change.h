@@ -25,6 +25,8 @@ enum rollup_action {
     /* Drops the stored data of the dirty buckets of the listed series. The buckets stay dirty, so
      * no query result changes. Needs cluster version 5. */
     ROLLUP_DISCARD,
+    /* Lowers the frozen boundary from after 'last' to 'first' (rule R19). Needs cluster version 5. */
+    ROLLUP_UNFREEZE,
 };
 
 struct rollup_change {
@@ -35,6 +37,7 @@ struct rollup_change {
     int64_t first; /* the time range; both 'first' and 'last' are inclusive */
     int64_t last;
     uint64_t time_ms; /* for ROLLUP_LOAD: when the import began */
+    uint64_t index;   /* for ROLLUP_UNFREEZE: the state in which the buckets equaled their rows */
 };
 
 /* These three append to a body, in any order. A delete without keys concerns all series. */

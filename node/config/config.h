@@ -107,6 +107,7 @@ struct config {
     enum config_log_format log_format;
     char archive_dir[IO_PATH_MAX]; /* "": none */
     bool allow_archive_command;
+    char backup_dirs[CONFIG_HOSTS_SIZE];   /* absolute paths, separated by commas */
     char allow_buckets[CONFIG_HOSTS_SIZE]; /* URLs, separated by commas */
     /* The credentials file; "": use the AWS_* environment variables. */
     char object_credentials[IO_PATH_MAX];

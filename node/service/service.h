@@ -62,6 +62,7 @@ struct service_options {
 
     /* S3 access for EXPORT and IMPORT; borrowed; may be NULL. */
     const struct object_stores *buckets;
+    const struct sql_backups *backups; /* borrowed; NULL: RESTORE reads no backups */
 };
 
 /* Creates the services and binds their ports. ERR_EXISTS: an address is in use. */

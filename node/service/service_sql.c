@@ -55,6 +55,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .tls = options->tls,
         .external_dir = options->external_dir,
         .buckets = options->buckets,
+        .backups = options->backups,
         .receivers = options->receivers,
         .connections_max = connections_max(s),
         .process_id_base = (uint32_t)(io_entropy_u64(s->io) % INT32_MAX),

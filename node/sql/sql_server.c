@@ -283,6 +283,7 @@ static struct sql_backend backend_of(struct connection *c)
     backend.spill_held = &c->spill_held;
     backend.external_dir = s->options.external_dir;
     backend.buckets = s->options.buckets;
+    backend.backups = s->options.backups;
     backend.process_id = (int32_t)c->process_id;
     backend.connections_max = s->options.connections_max;
     backend.activities = s->activities;

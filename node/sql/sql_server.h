@@ -36,6 +36,7 @@ struct sql_server_options {
     const char *external_dir; /* borrowed; NULL: EXPORT and IMPORT may use no files */
     /* borrowed; NULL: EXPORT and IMPORT may use no S3 buckets. */
     const struct object_stores *buckets;
+    const struct sql_backups *backups; /* borrowed; NULL: RESTORE reads no backups */
     struct write_account *account;     /* borrowed; may be NULL */
     const struct receivers *receivers; /* borrowed; may be NULL */
     size_t connections_max;

@@ -121,7 +121,7 @@ TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);
     struct buf body = make_body(ROLLUP_AWAIT);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_DISCARD + 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_UNFREEZE + 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }
@@ -130,7 +130,7 @@ TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 TEST(rollup_change, an_unknown_field_is_refused)
 {
     struct buf body = make_body(ROLLUP_DELETE);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_RECORDS + 1, 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_INDEX + 1, 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }

@@ -167,6 +167,10 @@ static enum err_code read_request(const struct catalog *catalog, struct bytes bo
         catalog_cluster_version(catalog) < CLUSTER_VERSION_5) {
         code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_5, "discarding buckets");
     }
+    if (code == ERR_OK && r->change.action == ROLLUP_UNFREEZE &&
+        catalog_cluster_version(catalog) < CLUSTER_VERSION_5) {
+        code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_5, "unfreezing buckets");
+    }
     if (code == ERR_OK) {
         code = catalog_find(catalog, r->change.database, r->change.view, &r->view, e);
     }
@@ -359,6 +363,33 @@ static void load(const struct request *r, struct store_change *c, struct rollups
     }
 }
 
+/* Does nothing if the buckets may have lost rows since they were compared with them (rule R19). */
+static void unfreeze(const struct request *r, const struct store_change *c, struct rollups **all)
+{
+    struct rollup_state *s = rollups_edit(all, r->view->id);
+    const struct table *input =
+        catalog_table_of_id(c->db->versions.current->catalog, rollup_input_id(s));
+    int64_t first = r->change.first > input->time_floor ? r->change.first : input->time_floor;
+    first = rollup_round_up(&s->scale, first > r->view->time_floor ? first : r->view->time_floor);
+    if (first >= s->frozen || s->frozen - 1 != r->change.last ||
+        s->awaited_index > r->change.index || c->index <= c->db->gaps_until) {
+        return;
+    }
+    const struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, r->change.last);
+    s->frozen = first;
+    rollups_mark(all, r->view->id, mark);
+    rollups_mark_stacked(all, r->view->id, mark);
+}
+
+/* Whether the change relies on buckets staying frozen, and leaves no trace in the boundary. */
+static bool outdates_unfreezing(const struct version *v, const struct request *r)
+{
+    bool freezes = r->change.action == ROLLUP_FREEZE || r->change.action == ROLLUP_KEEP;
+    return catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_5 &&
+           (r->change.action == ROLLUP_DELETE ||
+            (freezes && r->change.last < rollups_find(v->rollups, r->view->id)->frozen));
+}
+
 enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index)
 {
     struct request r;
@@ -374,6 +405,11 @@ enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint6
         load(&r, &c, &v.rollups);
     } else if (r.change.action == ROLLUP_DISCARD) {
         discard_dirty(&r, &c, v.rollups);
+    } else if (r.change.action == ROLLUP_UNFREEZE) {
+        unfreeze(&r, &c, &v.rollups);
+    }
+    if (outdates_unfreezing(&v, &r)) {
+        rollups_edit(&v.rollups, r.view->id)->awaited_index = index;
     }
     if (r.change.action == ROLLUP_AWAIT || r.change.action == ROLLUP_RECOMPUTE) {
         rollups_edit(&v.rollups, r.view->id)->awaited_index = index;

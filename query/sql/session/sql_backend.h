@@ -13,6 +13,7 @@
 #include "tsdb/tsdb.h"
 
 struct object_stores;
+struct sql_backups;
 struct sql_disk_figures;
 struct sql_lock_backend;
 struct sql_row_ids;
@@ -48,6 +49,7 @@ struct sql_backend {
     size_t connections_max;            /* the node's connection limit */
 
     const struct object_stores *buckets; /* the object stores for EXPORT and IMPORT; may be NULL */
+    const struct sql_backups *backups;   /* opens backups for RESTORE; may be NULL */
 
     struct sql_activities *activities; /* the registry behind pg_stat_activity; may be NULL */
     /* Unused row ids, shared by all sessions of the node; may be NULL. */

@@ -158,6 +158,7 @@ extern const struct sql_statement_set sql_refresh_statements;
 extern const struct sql_statement_set sql_copy_statements;
 extern const struct sql_statement_set sql_export_statements;
 extern const struct sql_statement_set sql_import_statements;
+extern const struct sql_statement_set sql_restore_statements;
 extern const struct sql_statement_set sql_show_statements;
 extern const struct sql_statement_set sql_cardinality_statements;
 extern const struct sql_statement_set sql_cluster_statements;
