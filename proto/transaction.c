@@ -172,6 +172,8 @@ void transaction_put_stamp(struct buf *transaction, const struct stamp *stamp)
     wire_put_uint(&body, PB_STAMP_SNAPSHOT, stamp->snapshot);
     wire_put_uint(&body, PB_STAMP_BEGINS, stamp->begins ? 1 : 0);
     wire_put_uint(&body, PB_STAMP_CONTINUES, stamp->continues ? 1 : 0);
+    wire_put_uint(&body, PB_STAMP_IS_WIDE, stamp->is_wide ? 1 : 0);
+    wire_put_uint(&body, PB_STAMP_IS_LATER_BATCH, stamp->is_later_batch ? 1 : 0);
     transaction_put_step(transaction, &(struct step){STEP_STAMP, buf_bytes(&body)});
     buf_deinit(&body);
 }
@@ -184,6 +186,8 @@ enum err_code transaction_read_stamp(struct bytes body, struct stamp *out, struc
         wire_to_uint(PB_STAMP_SNAPSHOT, &out->snapshot),
         wire_to_bool(PB_STAMP_BEGINS, &out->begins),
         wire_to_bool(PB_STAMP_CONTINUES, &out->continues),
+        wire_to_bool(PB_STAMP_IS_WIDE, &out->is_wide),
+        wire_to_bool(PB_STAMP_IS_LATER_BATCH, &out->is_later_batch),
     };
     if (!WIRE_READ_STRICT(body, fields)) {
         *out = (struct stamp){0};

@@ -71,6 +71,9 @@ struct stamp {
     uint64_t snapshot;
     bool begins;    /* this stamp only reserves a transaction id */
     bool continues; /* a later stamp completes the transaction */
+    /* These two tell a node whether to keep the checkpoint before (tsdb/kept/kept_search.h). */
+    bool is_wide;        /* it changes all rows of a table, or a range, however few */
+    bool is_later_batch; /* an earlier commit of the same statement was wide */
 };
 
 /* The table of a step that changes rows. */

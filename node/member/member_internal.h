@@ -148,6 +148,8 @@ struct member {
     struct member_rollups rollups;
     struct member_autovacuum autovacuum;
     struct member_erasure erasure;
+    struct member_kept *kept;
+    struct request_list kept_waiting; /* changes that wait until kept checkpoints are removed */
     struct member_keys keys;
     struct member_snapshots snapshot;
     struct archiver *archiver;

@@ -228,6 +228,29 @@ static const struct setting table[SETTING_KEY_COUNT] = {
          "ts.wal.wal_level. On a standalone node, off skips the sync and the other values wait for "
          "it. In a cluster every value waits for a majority, and remote_apply also waits until all "
          "reachable voters have applied the commit."},
+    {.key = SETTING_KEY_CHECKPOINT_KEEP,
+     .name = "ts.checkpoint.keep",
+     .type = SETTING_DURATION,
+     .min = 0,
+     .max = 365 * DAY,
+     .initial = "1d",
+     .unit = "ms",
+     .scope = "cluster",
+     .cluster_version = CLUSTER_VERSION_5,
+     .description = "How long a node keeps the checkpoint from before a drop, a large delete or a "
+                    "shortened retention, for RESTORE. Only the time in which the node runs "
+                    "counts. 0 keeps none, and releases all at once."},
+    {.key = SETTING_KEY_CHECKPOINT_KEEP_SIZE,
+     .name = "ts.checkpoint.keep_size",
+     .type = SETTING_BYTES,
+     .min = 0,
+     .max = 1024 * TIB,
+     .initial = "0B",
+     .unit = "bytes",
+     .scope = "cluster",
+     .cluster_version = CLUSTER_VERSION_5,
+     .description = "The most disk space that kept checkpoints take on each node. 0 means half of "
+                    "the space that would be free without them."},
     {.key = SETTING_KEY_DEDUP_RULE,
      .name = "ts.dedup.rule",
      .type = SETTING_ENUM,

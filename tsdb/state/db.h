@@ -16,6 +16,7 @@
 struct archive_state;
 struct change_log;
 struct freeze;
+struct kept_causes;
 struct key_cache;
 struct last_backup_state;
 struct last_rows;
@@ -48,6 +49,7 @@ struct tsdb {
     struct hash128 sections_hash;
     struct archive_state *archive;
     struct last_backup_state *last_backup;
+    struct kept_causes *kept_causes;  /* see kept_search_collect(); may be NULL */
     _Atomic uint32_t cluster_version; /* a copy of the current catalog's cluster version */
     _Atomic uint64_t cluster_version_index;
     uint64_t part_format_index; /* the last raise of the version that changed the format of parts */

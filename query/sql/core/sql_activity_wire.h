@@ -23,6 +23,7 @@ enum sql_activity_action {
      * account from the empty response of release 0.4.0. */
     SQL_ACTIVITY_WRITE_ACCOUNT,
     SQL_ACTIVITY_ALERTS, /* see node/alerts/alert_report.h; the asking node responds too */
+    SQL_ACTIVITY_KEPT,   /* the response is that of kept_list_encode() */
 };
 
 struct sql_activity_request {

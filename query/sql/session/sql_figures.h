@@ -21,6 +21,7 @@ enum sql_figures_kind {
     SQL_FIGURES_TIER,    /* struct sql_tier_figures */
     SQL_FIGURES_ERASURE, /* struct sql_erasure_figures */
     SQL_FIGURES_CLOCK,   /* struct sql_clock_figures */
+    SQL_FIGURES_KEPT,    /* struct sql_kept_figures */
     SQL_FIGURES_END
 };
 
@@ -119,6 +120,18 @@ struct sql_erasure_member {
 struct sql_erasure_figures {
     struct sql_erasure_member members[LIMIT_NODES_MAX];
     size_t count;
+};
+
+struct kept_pin;
+
+/* The checkpoints that the node keeps for RESTORE. */
+struct sql_kept_figures {
+    struct buf *list;     /* input: gets the result of kept_list_encode(); may be NULL */
+    uint64_t pin_index;   /* input: the checkpoint to pin; 0: none */
+    struct kept_pin *pin; /* the caller owns it; NULL: that checkpoint is not kept */
+    size_t count;
+    uint64_t size; /* bytes of the files that nothing else needs */
+    bool is_read_replica;
 };
 
 /* Bytes of the files in the data directory. They come from sql_backend.measure_disk(). */

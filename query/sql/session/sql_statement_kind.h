@@ -161,6 +161,7 @@ extern const struct sql_statement_set sql_import_statements;
 extern const struct sql_statement_set sql_restore_statements;
 extern const struct sql_statement_set sql_show_statements;
 extern const struct sql_statement_set sql_cardinality_statements;
+extern const struct sql_statement_set sql_kept_statements;
 extern const struct sql_statement_set sql_cluster_statements;
 extern const struct sql_statement_set sql_alter_system_statements;
 extern const struct sql_statement_set sql_prepare_statements;

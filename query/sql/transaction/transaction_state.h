@@ -29,8 +29,10 @@ struct sql_progress {
     size_t steps_size;
     size_t delete_count; /* number of deletes that cover all series of a table */
     bool has_changes;    /* some step is not a plain write */
-    uint64_t undo_rows;  /* rows updated or deleted */
-    uint64_t undo_size;  /* bytes of the old values of updated and deleted rows */
+    bool is_wide;        /* this and is_later_batch go into struct stamp */
+    bool is_later_batch;
+    uint64_t undo_rows; /* rows updated or deleted */
+    uint64_t undo_size; /* bytes of the old values of updated and deleted rows */
     size_t deferred_count;
     size_t defined_count; /* DDL statements that took effect at once and cannot be rolled back */
     bool rows_first;      /* the steps come before the deferred definitions */

@@ -1,0 +1,286 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Edits, ranks and encodes the list of kept checkpoints. */
+#include "tsdb/kept/kept_list.h"
+
+#include <stdlib.h>
+
+#include "base/check.h"
+#include "base/crc32c.h"
+#include "base/hash.h"
+#include "base/mem.h"
+
+enum {
+    FORMAT = 1,
+    CRC_SIZE = 4,
+    RECURRING_COUNT = 4, /* more checkpoints with the same causes come from a recurring job */
+};
+
+const char *kept_kind_text(enum kept_kind kind)
+{
+    static const char *const texts[KEPT_KIND_COUNT] = {
+        [KEPT_DROP_DATABASE] = "drop database",
+        [KEPT_DROP] = "drop",
+        [KEPT_DROP_COLUMN] = "drop column",
+        [KEPT_REWRITE] = "rewrite",
+        [KEPT_TRUNCATE] = "truncate",
+        [KEPT_DELETE] = "delete",
+        [KEPT_UPDATE] = "update",
+        [KEPT_RECOMPUTE] = "recompute",
+        [KEPT_RETENTION] = "shorter retention",
+        [KEPT_EXPIRY] = "expiry",
+        [KEPT_RESTORE_POINT] = "restore point",
+        [KEPT_LATER_ROWS] = "rows after a shorter retention",
+        [KEPT_SMALL_CHANGE] = "small change",
+    };
+    CHECK(kind < KEPT_KIND_COUNT);
+    return texts[kind];
+}
+
+/* --- causes --- */
+
+void kept_causes_deinit(struct kept_causes *all)
+{
+    mem_free(all->items);
+    *all = (struct kept_causes){0};
+}
+
+struct kept_cause *kept_causes_find(const struct kept_causes *all, const struct kept_cause *like)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        struct kept_cause *c = &all->items[i];
+        if (c->kind == like->kind && c->relation_id == like->relation_id &&
+            strcmp(c->name, like->name) == 0 && strcmp(c->database, like->database) == 0) {
+            return c;
+        }
+    }
+    return NULL;
+}
+
+static void replace_smallest(struct kept_causes *all, const struct kept_cause *cause)
+{
+    struct kept_cause *smallest = &all->items[0];
+    for (size_t i = 1; i < all->count; i++) {
+        smallest = all->items[i].row_count < smallest->row_count ? &all->items[i] : smallest;
+    }
+    if (smallest->row_count < cause->row_count) {
+        *smallest = *cause;
+    }
+}
+
+void kept_causes_add(struct kept_causes *all, const struct kept_cause *cause)
+{
+    struct kept_cause *like = kept_causes_find(all, cause);
+    if (like != NULL) {
+        struct kept_cause sum = *cause;
+        sum.row_count += like->row_count;
+        sum.has_gap |= like->has_gap;
+        *like = sum;
+    } else if (all->count == KEPT_CAUSES_MAX) {
+        replace_smallest(all, cause);
+    } else {
+        all->items = mem_grow(all->items, &all->capacity, all->count + 1, sizeof *all->items);
+        all->items[all->count++] = *cause;
+    }
+}
+
+uint64_t kept_causes_row_count(const struct kept_causes *all)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        count += all->items[i].row_count;
+    }
+    return count;
+}
+
+uint64_t kept_causes_hash(const struct kept_causes *all)
+{
+    uint64_t hash = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct kept_cause *c = &all->items[i];
+        hash += (hash64(bytes_str(c->database)) | 1) * (hash64(bytes_str(c->name)) + c->kind);
+    }
+    return hash;
+}
+
+/* --- checkpoints --- */
+
+void kept_list_deinit(struct kept_list *l)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        kept_causes_deinit(&l->items[i].causes);
+    }
+    mem_free(l->items);
+    *l = (struct kept_list){0};
+}
+
+/* The number of checkpoints before 'index'. */
+static size_t find_position(const struct kept_list *l, uint64_t index)
+{
+    size_t low = 0;
+    for (size_t high = l->count; low < high;) {
+        size_t middle = (low + high) / 2;
+        if (l->items[middle].index < index) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct kept_checkpoint *kept_list_find(const struct kept_list *l, uint64_t index)
+{
+    size_t at = find_position(l, index);
+    return at < l->count && l->items[at].index == index ? &l->items[at] : NULL;
+}
+
+struct kept_checkpoint *kept_list_put(struct kept_list *l, uint64_t index, uint64_t time_us)
+{
+    size_t at = find_position(l, index);
+    if (at == l->count || l->items[at].index != index) {
+        l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof *l->items);
+        memmove(l->items + at + 1, l->items + at, (l->count++ - at) * sizeof *l->items);
+        l->items[at] = (struct kept_checkpoint){.index = index, .time_us = time_us};
+    }
+    return &l->items[at];
+}
+
+void kept_list_remove(struct kept_list *l, struct kept_checkpoint *k)
+{
+    size_t at = (size_t)(k - l->items);
+    CHECK(at < l->count);
+    kept_causes_deinit(&k->causes);
+    memmove(k, k + 1, (--l->count - at) * sizeof *k);
+}
+
+bool kept_list_is_overfull(const struct kept_list *l)
+{
+    size_t cause_count = 0;
+    for (size_t i = 0; i < l->count; i++) {
+        cause_count += l->items[i].causes.count;
+    }
+    return l->count > KEPT_CHECKPOINTS_MAX || cause_count > KEPT_ALL_CAUSES_MAX;
+}
+
+struct rank {
+    uint64_t index;
+    uint64_t row_count;
+    uint64_t hash;
+    bool recurs;
+};
+
+static int compare_ranks(const void *a, const void *b)
+{
+    const struct rank *x = a;
+    const struct rank *y = b;
+    if (x->recurs != y->recurs) {
+        return x->recurs ? 1 : -1;
+    }
+    if (x->row_count != y->row_count) {
+        return x->row_count < y->row_count ? 1 : -1;
+    }
+    return x->index > y->index ? -1 : x->index < y->index;
+}
+
+/* The largest few changes of a job keep their rank, because one of them may be a mistake. */
+uint64_t *kept_list_rank(const struct kept_list *l)
+{
+    struct rank *ranks = mem_array(l->count + 1, sizeof *ranks);
+    for (size_t i = 0; i < l->count; i++) {
+        const struct kept_causes *causes = &l->items[i].causes;
+        ranks[i] = (struct rank){l->items[i].index, kept_causes_row_count(causes),
+                                 kept_causes_hash(causes), false};
+    }
+    qsort(ranks, l->count, sizeof *ranks, compare_ranks);
+    for (size_t i = 0; i < l->count; i++) {
+        size_t same_count = 0;
+        for (size_t j = 0; j < i && same_count < RECURRING_COUNT; j++) {
+            same_count += ranks[j].hash == ranks[i].hash ? 1 : 0;
+        }
+        ranks[i].recurs = same_count == RECURRING_COUNT;
+    }
+    qsort(ranks, l->count, sizeof *ranks, compare_ranks);
+    uint64_t *indexes = mem_array(l->count + 1, sizeof *indexes);
+    for (size_t i = 0; i < l->count; i++) {
+        indexes[i] = ranks[i].index;
+    }
+    mem_free(ranks);
+    return indexes;
+}
+
+/* --- encoding --- */
+
+static void encode_cause(const struct kept_cause *c, struct buf *out)
+{
+    buf_put_u8(out, (uint8_t)c->kind);
+    buf_put_u8(out, c->has_gap ? 1 : 0);
+    buf_put_varint(out, c->index);
+    buf_put_varint(out, c->time_us);
+    buf_put_varint(out, c->relation_id);
+    buf_put_varint(out, c->row_count);
+    buf_put_varint(out, c->retention_ms);
+    buf_put_str(out, c->database);
+    buf_put_str(out, c->name);
+}
+
+void kept_list_encode(const struct kept_list *l, struct buf *out)
+{
+    size_t start = out->size;
+    buf_put_u8(out, FORMAT);
+    for (size_t i = 0; i < l->count; i++) {
+        const struct kept_checkpoint *k = &l->items[i];
+        buf_put_varint(out, k->index);
+        buf_put_varint(out, k->time_us);
+        buf_put_varint(out, k->age_ms);
+        buf_put_varint(out, k->size);
+        buf_put_varint(out, k->causes.count);
+        for (size_t j = 0; j < k->causes.count; j++) {
+            encode_cause(&k->causes.items[j], out);
+        }
+    }
+    buf_put_u32(out, crc32c(0, out->data + start, out->size - start));
+}
+
+static void decode_cause(struct cursor *in, struct kept_causes *all)
+{
+    uint8_t kind = cursor_u8(in);
+    if (kind >= KEPT_KIND_COUNT) {
+        in->bad = true;
+        return;
+    }
+    struct kept_cause c = {.kind = (enum kept_kind)kind, .has_gap = cursor_u8(in) != 0};
+    c.index = cursor_varint(in);
+    c.time_us = cursor_varint(in);
+    c.relation_id = cursor_varint(in);
+    c.row_count = cursor_varint(in);
+    c.retention_ms = cursor_varint(in);
+    cursor_str(in, c.database, sizeof c.database);
+    cursor_str(in, c.name, sizeof c.name);
+    kept_causes_add(all, &c);
+}
+
+bool kept_list_decode(struct bytes encoded, struct kept_list *out)
+{
+    *out = (struct kept_list){0};
+    if (encoded.size <= CRC_SIZE || encoded.data[0] != FORMAT) {
+        return false;
+    }
+    size_t size = encoded.size - CRC_SIZE;
+    struct cursor in = cursor_of(bytes_of(encoded.data + 1, size - 1));
+    in.bad = bytes_get_u32(encoded.data + size) != crc32c(0, encoded.data, size);
+    for (uint64_t index_before = 0; in.size > 0 && !in.bad;) {
+        uint64_t index = cursor_varint(&in);
+        struct kept_checkpoint *k = kept_list_put(out, index, cursor_varint(&in));
+        k->age_ms = cursor_varint(&in);
+        k->size = cursor_varint(&in);
+        for (uint64_t left = cursor_varint(&in); left > 0 && !in.bad; left--) {
+            decode_cause(&in, &k->causes);
+        }
+        in.bad |= index <= index_before || kept_list_is_overfull(out);
+        index_before = index;
+    }
+    if (in.bad) {
+        kept_list_deinit(out);
+    }
+    return !in.bad;
+}
