@@ -152,7 +152,12 @@
     /* Body: see clock_change.h */                                                                           \
     X(COMMAND_ACCEPT_CLOCK, 33, "accept_clock", 5,                                                 \
       COMMAND_OF_CLIENT | COMMAND_METADATA | COMMAND_FREES_SPACE,                                  \
-      (0), (.need = NEED_ADMIN, .action = "accept the clock"), NULL, apply_accept_clock)
+      (0), (.need = NEED_ADMIN, .action = "accept the clock"), NULL, apply_accept_clock)          \
+    /* Body: log.v1.KeepHistory */                                                                 \
+    X(COMMAND_KEEP_HISTORY, 34, "keep_history", 5, COMMAND_OF_CLIENT | COMMAND_METADATA,           \
+      (.database_field = PB_KEEP_HISTORY_DATABASE),                                                \
+      (.need = NEED_RIGHT, .rights = ACCESS_DEFINE, .action = "change the history of database"),   \
+      validate_catalog, apply_catalog)
 /* clang-format on */
 
 #endif

@@ -275,7 +275,7 @@ static void add_measurements(struct influxql_run *run, const struct influxql_sou
     sql_charge(1 + range.end - range.first);
     for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if ((table_is_base_table(t) || table_is_view(t)) &&
+        if ((table_is_base_table(t) || table_is_view(t)) && !table_is_history(t) &&
             (source->pattern == NULL || influxql_matches(regex, t->name)) &&
             (sql_rights_on(c->settings, database, t->name) & rights) != 0) {
             sql_list_add(run->arena, out, describe(run->arena, t));

@@ -8,6 +8,7 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/table_exchange.h"
+#include "tsdb/rollup/history_hooks.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/series/series_limits.h"
@@ -18,10 +19,28 @@
 enum { RESERVED_IDS_MAX = LIMIT_TABLES_MAX, DRAWN_MAX = 1 << 30 };
 
 static const struct table *find_expired_rows(const struct catalog *before,
-                                             const struct catalog *after)
+                                             const struct catalog *after, size_t *place)
 {
-    const struct table *t = step_walk_lost_floor(before, after);
-    return t != NULL && series_set_total(t->series) > 0 ? t : NULL;
+    const struct table *t = NULL;
+    do {
+        t = step_walk_lost_floor(before, after, place);
+    } while (t != NULL && series_set_total(t->series) == 0);
+    return t;
+}
+
+/* Hides the expired rows of the tables that lose their cutoff. *out stays NULL if there are none. */
+static enum err_code hide_expired_rows(const struct version *now, const struct catalog *after,
+                                       uint64_t index, struct tombstones **out, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    const struct table *t = NULL;
+    size_t place = 0;
+    while (code == ERR_OK && (t = find_expired_rows(now->catalog, after, &place)) != NULL) {
+        struct tombstones *so_far = *out;
+        code = tombstones_add_expired(so_far != NULL ? so_far : now->tombstones, t, index, out, e);
+        tombstones_unref(so_far);
+    }
+    return code;
 }
 
 static enum err_code change(const struct version *v, const struct command *command, uint64_t index,
@@ -43,7 +62,7 @@ enum err_code definitions_check(const struct version *v, const struct command *c
 {
     struct catalog *changed = NULL;
     enum err_code code = change(v, command, 1, &changed, e);
-    if (code == ERR_OK && find_expired_rows(v->catalog, changed) != NULL) {
+    if (code == ERR_OK && find_expired_rows(v->catalog, changed, &(size_t){0}) != NULL) {
         code = tombstones_check_expired(v->tombstones, e);
     }
     catalog_unref(changed);
@@ -78,10 +97,8 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
                                   struct err *e)
 {
     const struct version *now = db->versions.current;
-    const struct table *t = find_expired_rows(now->catalog, catalog);
     struct tombstones *expired = NULL; /* NULL: the tombstones are unchanged */
-    enum err_code code =
-        t != NULL ? tombstones_add_expired(now->tombstones, t, index, &expired, e) : ERR_OK;
+    enum err_code code = hide_expired_rows(now, catalog, index, &expired, e);
     if (code != ERR_OK) {
         catalog_unref(catalog);
         return code;
@@ -97,6 +114,7 @@ enum err_code definitions_install(struct tsdb *db, struct catalog *catalog, uint
     counters_keep_existing(&v.counters, catalog);
     size_t rollup_count = rollups_count(v.rollups);
     rollup_follow_catalog(db, &v);
+    history_follow_catalog(db, &v, index);
     /* A dropped materialized view may have kept empty series of its source alive. */
     if (rollups_count(v.rollups) < rollup_count) {
         atomic_store_explicit(&db->emptied_index, index, memory_order_relaxed);

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_state.h"
+#include "tsdb/catalog/history.h"
 
 static __attribute__((unused)) size_t count_in_databases(const struct catalog *c)
 {
@@ -21,7 +22,7 @@ void catalog_check_invariants(const struct catalog *c)
 {
     size_t count = catalog_table_count(c);
     CHECK(c->database_count <= LIMIT_DATABASES_MAX);
-    CHECK(count <= catalog_limits(c).tables);
+    CHECK(count - c->level_count <= catalog_limits(c).tables);
     CHECK(count == catalog_list_count(c, CATALOG_BY_ID));
     VERIFY(count == 0 || catalog_list_at(c, CATALOG_BY_ID, count - 1)->id < c->table_id_next);
     for (size_t i = 1; i < c->database_count; i++) {
@@ -206,6 +207,7 @@ struct catalog *catalog_copy(const struct catalog *c)
     memcpy(n->databases, c->databases, c->database_count * sizeof *c->databases);
     memcpy(n->shares, c->shares, c->database_count * sizeof *c->shares);
     n->column_count = c->column_count;
+    n->level_count = c->level_count;
     n->declared_size = c->declared_size;
     for (size_t i = 0; i < CATALOG_LIST_COUNT; i++) {
         n->lists[i] = table_list_copy(&c->lists[i]);
@@ -306,11 +308,16 @@ enum err_code catalog_exchange(const struct catalog *c, const struct table *remo
     }
     if (code != ERR_OK) {
         table_unref(added);
-        catalog_unref(n);
-        n = NULL;
     } else if (added != NULL) {
         n->table_id_next = added->id < n->table_id_next ? n->table_id_next : added->id + 1;
         catalog_insert_table(n, added);
+    }
+    if (code == ERR_OK) {
+        code = history_follow(n, removed, added, e);
+    }
+    if (code != ERR_OK) {
+        catalog_unref(n);
+        n = NULL;
     }
     *out = n;
     return code;

@@ -7,6 +7,7 @@
 #include "proto/wire_message.h"
 #include "tsdb/catalog/alteration.h"
 #include "tsdb/catalog/catalog_state.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -207,6 +208,12 @@ static enum err_code add_table(struct catalog *c, struct table *table, bool if_n
     *out = catalog_copy(c);
     table->id = (*out)->table_id_next++;
     catalog_insert_table(*out, table);
+    code = history_follow(*out, NULL, table, e);
+    if (code != ERR_OK) {
+        catalog_unref(*out);
+        *out = NULL;
+        return code;
+    }
     catalog_check_invariants(*out);
     return ERR_OK;
 }
@@ -292,6 +299,8 @@ enum err_code catalog_change(struct catalog *c, const struct command *command, u
     case COMMAND_DATABASE_SETTING:
         return edit_database(c, command_object(command).database, command->body,
                              database_change_setting, out, e);
+    case COMMAND_KEEP_HISTORY:
+        return history_change_database(c, command->body, out, e);
     case COMMAND_DROP_DATABASE:
         return catalog_drop_database(c, command->body, out, e);
     case COMMAND_CREATE_TABLE:

@@ -141,7 +141,7 @@ enum err_code catalog_decode(struct cursor *in, struct catalog **out, struct err
     in->bad = in->bad || databases > LIMIT_DATABASES_MAX;
     decode_databases(in, c, databases);
     uint64_t tables = cursor_varint(in);
-    in->bad = in->bad || tables > catalog_limits(c).tables + 1;
+    in->bad = in->bad || tables > (catalog_limits(c).tables * (1 + ROLLUP_LEVELS_MAX)) + 1;
     enum err_code code = ERR_OK;
     if (in->bad) {
         code = err_set(e, ERR_CORRUPT, "the catalog is cut short or malformed");

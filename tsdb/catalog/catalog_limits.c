@@ -19,14 +19,17 @@ struct catalog_share catalog_limits(const struct catalog *c)
 
 struct catalog_share catalog_totals(const struct catalog *c)
 {
-    return (struct catalog_share){catalog_table_count(c), c->column_count};
+    return (struct catalog_share){catalog_table_count(c) - c->level_count, c->column_count};
 }
 
 enum err_code catalog_check_totals(const struct catalog *c, const struct table *added,
                                    struct err *e)
 {
     struct catalog_share max = catalog_limits(c);
-    if (catalog_table_count(c) >= max.tables) {
+    if (table_is_history(added)) {
+        return ERR_OK;
+    }
+    if (catalog_totals(c).tables >= max.tables) {
         return err_set(e, ERR_FULL, "there are %zu tables, no more are allowed", max.tables);
     }
     size_t columns = c->column_count + added->column_count + added->tag_count;

@@ -160,6 +160,10 @@ static void adjust(size_t *total, size_t amount, bool adds)
 
 static void count_table(struct catalog *c, const struct table *t, bool adds)
 {
+    if (table_is_history(t)) {
+        adjust(&c->level_count, 1, adds);
+        return;
+    }
     adjust(&c->column_count, t->column_count + t->tag_count, adds);
     adjust(&c->declared_size, t->declared.size, adds);
     size_t place = 0;

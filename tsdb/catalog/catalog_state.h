@@ -18,6 +18,7 @@ struct catalog {
     struct table_list lists[CATALOG_LIST_COUNT];
     size_t column_count;    /* columns and tags of the listed tables */
     size_t declared_size;   /* bytes of their declarations */
+    size_t level_count;     /* the levels of history, which count toward no limit */
     struct table *internal; /* one reference, or NULL */
 };
 

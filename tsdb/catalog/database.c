@@ -13,6 +13,8 @@
 
 enum { FIELD_RETENTION = 3, FIELD_POLICY = 4 };
 
+#define RETENTION_HAS_HISTORY (UINT64_C(1) << 62)
+
 const char *database_policy(const struct database *d)
 {
     return d->policy[0] == '\0' ? "autogen" : d->policy;
@@ -161,13 +163,18 @@ static bool are_settings(struct bytes settings)
 
 void database_encode(const struct database *d, uint32_t cluster_version, struct buf *out)
 {
+    bool has_history = d->history.level_count > 0;
     buf_put_str(out, d->name);
     if (cluster_version >= CLUSTER_VERSION_2) {
-        buf_put_varint(out, d->retention_ms);
+        buf_put_varint(out, d->retention_ms | (has_history ? RETENTION_HAS_HISTORY : 0));
         buf_put_str(out, d->policy);
     }
     if (cluster_version >= CLUSTER_VERSION_4) {
         buf_put_blob(out, bytes_of(d->settings, d->settings_size));
+    }
+    if (has_history) {
+        history_policy_encode(&d->history, out);
+        buf_put_varint(out, d->history_start_ms);
     }
 }
 
@@ -182,6 +189,11 @@ void database_decode(struct cursor *in, uint32_t cluster_version, struct databas
     if (cluster_version >= CLUSTER_VERSION_4) {
         struct bytes settings = cursor_blob(in);
         in->bad = in->bad || !are_settings(settings) || !store_settings(out, settings);
+    }
+    if (cluster_version >= CLUSTER_VERSION_5 && (out->retention_ms & RETENTION_HAS_HISTORY) != 0) {
+        out->retention_ms &= ~RETENTION_HAS_HISTORY;
+        history_policy_decode(in, &out->history);
+        out->history_start_ms = cursor_varint(in);
     }
     in->bad = in->bad ||
               schema_check_database(cluster_version, bytes_str(out->name), NULL) != ERR_OK ||

@@ -4,6 +4,7 @@
  *
  *   encoded:  name str, and from cluster version 2 on:  retention varint | policy str
  *             and from version 4 on:  settings blob
+ *             and if the retention has bit 62:  history (history_policy.h) | start varint
  *   settings: name | 0 | value | 0 | ...    in the order in which they were first set
  *
  * A table takes the retention when it is created, unless its request states its own. A later
@@ -15,12 +16,15 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "tsdb/catalog/history_policy.h"
 
 struct database {
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     uint64_t retention_ms; /* 0: rows are kept for ever */
     /* The retention policy name shown to InfluxDB clients. Empty means the default name. */
     char policy[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    struct history_policy history;
+    uint64_t history_start_ms; /* the retention start of the tables that take that policy */
     size_t settings_size;
     char settings[LIMIT_DATABASE_SETTINGS_SIZE_MAX];
 };

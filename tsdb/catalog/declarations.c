@@ -12,8 +12,8 @@
 enum { FLAG_UNVALIDATED = 1, FLAG_MATCHES_FULL = 2, FLAG_DEFERRABLE = 4, FLAG_DEFERRED = 8 };
 enum { FLAG_PARTIAL = 16 };
 enum { RELATION_FILLING = 1, RELATION_ROLLUP = 2, RELATION_OFFSET = 4 };
-enum { RELATION_TIME_UNIT = 64 };
-enum { FIELD_OPAQUE = 1, FIELD_WAS_TIMESTAMP = 2 };
+enum { RELATION_HISTORY = 8, RELATION_TIME_UNIT = 64 };
+enum { FIELD_OPAQUE = 1, FIELD_WAS_TIMESTAMP = 2, FIELD_LACKS_HISTORY = 4 };
 
 struct kept_text {
     struct kept_text *next;
@@ -112,6 +112,7 @@ static void encode_field(const struct declared_field *f, struct buf *out)
     buf_put_varint(out, f->type_oid);
     buf_put_u32(out, (uint32_t)f->modifier);
     buf_put_u8(out, (uint8_t)((f->is_opaque ? FIELD_OPAQUE : 0) |
+                              (f->lacks_history ? FIELD_LACKS_HISTORY : 0) |
                               (f->was_timestamp ? FIELD_WAS_TIMESTAMP : 0)));
     buf_put_u8(out, (uint8_t)f->identity);
     buf_put_varint(out, f->sequence_id);
@@ -155,9 +156,11 @@ static void encode_sequence(const struct sequence_options *s, struct buf *out)
 void declarations_encode(const struct table *t, struct buf *out)
 {
     const struct declarations *d = &t->declared;
+    bool has_policy = d->history.is_own || table_has_history(t);
     buf_put_u8(out, (uint8_t)d->kind);
     buf_put_u8(out, (uint8_t)((d->is_filling ? RELATION_FILLING : 0) |
                               (table_is_rollup(t) ? RELATION_ROLLUP : 0) |
+                              (has_policy ? RELATION_HISTORY : 0) |
                               (d->time_unit_ns != 0 ? RELATION_TIME_UNIT : 0) |
                               (d->rollup.start_offset.is_set ? RELATION_OFFSET : 0)));
     buf_put_varint(out, d->origin_id);
@@ -174,6 +177,9 @@ void declarations_encode(const struct table *t, struct buf *out)
     }
     if (d->time_unit_ns != 0) {
         buf_put_varint(out, (uint64_t)d->time_unit_ns);
+    }
+    if (has_policy) {
+        history_policy_encode(&d->history, out);
     }
     for (size_t i = 0; i < table_field_count(t); i++) {
         encode_field(field_at(t, i), out);
@@ -231,7 +237,8 @@ static void decode_field(struct cursor *in, struct declarations *d, struct decla
 {
     f->type_oid = get_varint(in, UINT32_MAX);
     f->modifier = (int32_t)cursor_u32(in);
-    uint32_t flags = get_byte(in, FIELD_OPAQUE | FIELD_WAS_TIMESTAMP);
+    uint32_t flags = get_byte(in, FIELD_OPAQUE | FIELD_WAS_TIMESTAMP | FIELD_LACKS_HISTORY);
+    f->lacks_history = (flags & FIELD_LACKS_HISTORY) != 0;
     f->is_opaque = (flags & FIELD_OPAQUE) != 0;
     f->was_timestamp = (flags & FIELD_WAS_TIMESTAMP) != 0;
     f->identity = (enum identity)get_byte(in, IDENTITY_ALWAYS);
@@ -280,7 +287,8 @@ void declarations_decode(struct cursor *in, struct table *t)
 {
     struct declarations *d = &t->declared;
     d->kind = (enum table_kind)get_byte(in, TABLE_SEQUENCE);
-    uint32_t known = RELATION_FILLING | RELATION_ROLLUP | RELATION_OFFSET | RELATION_TIME_UNIT;
+    uint32_t known = RELATION_FILLING | RELATION_ROLLUP | RELATION_OFFSET | RELATION_TIME_UNIT |
+                     RELATION_HISTORY;
     uint32_t flags = cursor_u8(in);
     in->bad = in->bad || (flags & ~known) != 0;
     in->bad = in->bad || (flags & (RELATION_ROLLUP | RELATION_OFFSET)) == RELATION_OFFSET;
@@ -301,6 +309,9 @@ void declarations_decode(struct cursor *in, struct table *t)
     if ((flags & RELATION_TIME_UNIT) != 0) {
         d->time_unit_ns = (int64_t)cursor_varint(in);
         in->bad = in->bad || time_unit_name(d->time_unit_ns) == NULL;
+    }
+    if ((flags & RELATION_HISTORY) != 0) {
+        history_policy_decode(in, &d->history);
     }
     for (size_t i = 0; i < table_field_count(t); i++) {
         decode_field(in, d, field_at(t, i));
@@ -393,6 +404,12 @@ enum err_code declarations_finish(struct table *t, struct err *e)
     if (d->constraint_count > TABLE_CONSTRAINTS_MAX) {
         return err_set(e, ERR_RANGE, "a table may have at most %d constraints and indexes",
                        TABLE_CONSTRAINTS_MAX);
+    }
+    if (table_has_history(t) && !table_can_have_history(t)) {
+        return err_set(e, ERR_INVALID,
+                       "\"%.63s\" cannot keep history, which needs a time-series table whose time "
+                       "is a timestamp",
+                       t->name);
     }
     enum err_code code = check_kind(t, e);
     d->needs_sql = !table_traits(t)->replaces_duplicates;

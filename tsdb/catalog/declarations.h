@@ -10,10 +10,11 @@
  *
  *   encoded:     kind u8 | flags u8 | relation id | closed index | closed lease
  *                | next constraint id | comment | query | sequence (if it is one)
- *                | rollup (rollup_definition.h) | time unit, each if the flags say so
+ *                | rollup (rollup_definition.h) | time unit | history (history_policy.h),
+ *                  each if the flags say so
  *                | field ... (columns, then tags) | count | constraint ... | count | dependency ...
  *   flags:       1 is filling, 2 is a materialized view, 4 that view has a start offset,
- *                64 has a time unit
+ *                8 has a history policy, 64 has a time unit
  *   field:       type OID | modifier u32 | flags u8 | identity u8 | sequence id | default
  *                | comment
  *   constraint:  id | kind u8 | flags u8 | name | count | field name ... | [condition] | text
@@ -30,6 +31,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "tsdb/catalog/history_policy.h"
 #include "tsdb/catalog/rollup_definition.h"
 #include "tsdb/catalog/table_kind.h"
 
@@ -57,6 +59,7 @@ struct declared_field {
     bool is_opaque;    /* comparing the stored values does not give SQL's equality or order */
     /* Declared as "timestamp", which acts as timestamptz until the table becomes a hypertable. */
     bool was_timestamp;
+    bool lacks_history; /* KEEP ... EXCEPT names the column */
     enum identity identity;
     uint64_t sequence_id;     /* the sequence used by the default or identity; 0: none */
     const char *default_text; /* NULL: none. An identity column has none */
@@ -169,6 +172,8 @@ struct declarations {
     struct sequence_options sequence;
     struct rollup_definition rollup; /* materialized views only */
     int64_t time_unit_ns;            /* unit of an integer time column (time_unit.h); 0: none */
+
+    struct history_policy history;
 
     struct kept_text *texts;
     /* Set by declarations_finish(). */

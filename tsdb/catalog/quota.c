@@ -79,7 +79,7 @@ enum err_code quota_inherit(const struct database *parent, struct database *d, s
 
 struct catalog_share quota_share_of(const struct table *t)
 {
-    if (t == NULL || t->declared.is_filling) {
+    if (t == NULL || table_is_unlisted(t)) {
         return (struct catalog_share){0};
     }
     return (struct catalog_share){1, t->column_count + t->tag_count -

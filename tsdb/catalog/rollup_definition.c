@@ -8,11 +8,12 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_edit.h"
 #include "tsdb/catalog/time_unit.h"
 
-enum { PRECISION_HAS_STATES = 128 };
+enum { PRECISION_IS_HISTORY = 64, PRECISION_HAS_STATES = 128 };
 enum { STATES_READ_TAGS = 1, STATES_HAVE_COUNTED_TIME = 2 };
 
 size_t rollup_measure_word_count(const struct rollup_measure *m)
@@ -20,7 +21,7 @@ size_t rollup_measure_word_count(const struct rollup_measure *m)
     if (m->function == MEASURE_COUNT) {
         return 1;
     }
-    return m->function == MEASURE_MIN || m->function == MEASURE_MAX ? 2 : 3;
+    return m->function == MEASURE_SUM || rollup_measure_is_end(m) ? 3 : 2;
 }
 
 size_t rollup_word_count(const struct rollup_definition *d)
@@ -79,7 +80,8 @@ bool rollup_definitions_equal(const struct rollup_definition *a, const struct ro
                  a->precision == b->precision && a->width == b->width && a->origin == b->origin &&
                  a->measure_count == b->measure_count && has_same_states(&a->states, &b->states);
     for (size_t i = 0; equal && i < a->measure_count; i++) {
-        equal = is_same(&a->measures[i], &b->measures[i]);
+        equal = is_same(&a->measures[i], &b->measures[i]) &&
+                a->measures[i].word_id == b->measures[i].word_id;
     }
     return equal;
 }
@@ -102,6 +104,15 @@ static bool fits_parent(const struct rollup_definition *d, const struct rollup_d
 {
     bool fits = parent->source_id == d->source_id && rollup_divides(parent, d->width, d->origin) &&
                 has_same_states(&parent->states, &d->states);
+    if (d->history.is_level || parent->history.is_level) {
+        /* The levels of a table have the same measures in the same order. */
+        fits = fits && d->history.is_level == parent->history.is_level &&
+               d->measure_count == parent->measure_count;
+        for (size_t i = 0; fits && i < d->measure_count; i++) {
+            fits = is_same(&d->measures[i], &parent->measures[i]);
+        }
+        return fits;
+    }
     for (size_t i = 0; fits && !rollup_has_states(d) && i < d->measure_count; i++) {
         fits = rollup_find_word(parent, &d->measures[i]) != 0;
     }
@@ -154,8 +165,12 @@ static void add_word(struct table *store, enum value_type type)
 static void add_words(struct table *store, const struct rollup_measure *m)
 {
     enum value_type real = m->function == MEASURE_SUM ? VALUE_DOUBLE : m->type;
+    bool has_own_type = value_is_real(m->type) || value_is_long(m->type);
+    if (m->word_id != 0) {
+        store->column_id_next = m->word_id;
+    }
     for (size_t i = 0; i < rollup_measure_word_count(m); i++) {
-        add_word(store, i == 1 && value_is_real(m->type) ? real : VALUE_INT64);
+        add_word(store, i == 1 && has_own_type ? real : VALUE_INT64);
     }
 }
 
@@ -184,12 +199,18 @@ struct table *rollup_store_new(const struct table *view)
     store->time_floor = view->time_floor;
     store->series = series_set_ref(view->series);
     table_edit_add_column(store, "start", VALUE_TIMESTAMP)->not_null = true;
+    if (d->history.is_level) {
+        store->columns[0].position = 0; /* numbering thousands of words takes quadratic time */
+    }
     add_word(store, VALUE_INT64);
     if (rollup_has_states(d)) {
         add_states(store);
     }
     for (size_t i = 0; i < d->measure_count && !rollup_has_states(d); i++) {
         add_words(store, &d->measures[i]);
+    }
+    if (d->history.is_level) {
+        store->column_id_next = d->history.word_id_next;
     }
     table_edit_add_tag(store, "series", VALUE_INT64)->primary = true;
     enum err_code code = table_finish_plain(store, NULL);
@@ -204,11 +225,22 @@ struct table *rollup_store_new(const struct table *view)
 
 /* --- encoding --- */
 
+static void encode_history(const struct rollup_definition *d, struct buf *out)
+{
+    buf_put_u8(out, d->history.is_partial ? 1 : 0);
+    buf_put_u64(out, d->history.layout);
+    buf_put_varint(out, d->history.word_id_next);
+    for (size_t i = 0; i < d->measure_count; i++) {
+        buf_put_varint(out, d->measures[i].word_id);
+    }
+}
+
 void rollup_definition_encode(const struct rollup_definition *d, struct buf *out)
 {
     buf_put_varint(out, d->source_id);
     buf_put_varint(out, d->parent_id);
-    buf_put_u8(out, (uint8_t)(d->precision | (rollup_has_states(d) ? PRECISION_HAS_STATES : 0)));
+    buf_put_u8(out, (uint8_t)(d->precision | (d->history.is_level ? PRECISION_IS_HISTORY : 0) |
+                              (rollup_has_states(d) ? PRECISION_HAS_STATES : 0)));
     buf_put_u64(out, (uint64_t)d->width);
     buf_put_u64(out, (uint64_t)d->origin);
     buf_put_varint(out, d->measure_count);
@@ -225,6 +257,9 @@ void rollup_definition_encode(const struct rollup_definition *d, struct buf *out
                                   (d->states.has_counted_time ? STATES_HAVE_COUNTED_TIME : 0)));
         buf_put_varint(out, (uint64_t)d->states.unit_ns);
     }
+    if (d->history.is_level) {
+        encode_history(d, out);
+    }
     if (d->start_offset.is_set) {
         buf_put_u32(out, (uint32_t)d->start_offset.months);
         buf_put_u32(out, (uint32_t)d->start_offset.days);
@@ -232,22 +267,43 @@ void rollup_definition_encode(const struct rollup_definition *d, struct buf *out
     }
 }
 
-static void decode_measure(struct cursor *in, struct rollup_measure *m)
+static void decode_measure(struct cursor *in, bool of_history, struct rollup_measure *m)
 {
     uint8_t function = cursor_u8(in);
     uint8_t with_nulls = cursor_u8(in);
     uint8_t type = cursor_u8(in);
     uint64_t column_id = cursor_varint(in);
-    if (function > MEASURE_LAST || with_nulls > (function >= MEASURE_FIRST ? 1 : 0) ||
+    if (function > (of_history ? MEASURE_DROPS : MEASURE_LAST) ||
+        with_nulls > (function >= MEASURE_FIRST && !of_history ? 1 : 0) ||
         !value_type_is_valid(type) || column_id > UINT32_MAX) {
         in->bad = true;
         return;
     }
     *m = (struct rollup_measure){(enum measure_function)function, with_nulls != 0,
-                                 (enum value_type)type, (uint32_t)column_id};
+                                 (enum value_type)type, (uint32_t)column_id, 0};
     bool is_number = value_is_real(m->type) || value_is_integer(m->type);
     in->bad = in->bad || (function == MEASURE_SUM && !is_number) ||
-              (function != MEASURE_COUNT && value_is_long(m->type));
+              (function == MEASURE_DROPS && m->type != VALUE_DOUBLE) ||
+              (function != MEASURE_COUNT && value_is_long(m->type) &&
+               !(of_history && rollup_measure_is_end(m)));
+}
+
+static void decode_history(struct cursor *in, struct rollup_definition *d)
+{
+    uint8_t is_partial = cursor_u8(in);
+    d->history.is_partial = is_partial != 0;
+    d->history.layout = cursor_u64(in);
+    uint64_t id_next = cursor_varint(in);
+    d->history.word_id_next = (uint32_t)id_next;
+    uint64_t id_min = HISTORY_WORD_ID_FIRST;
+    for (size_t i = 0; i < d->measure_count; i++) {
+        uint64_t id = cursor_varint(in);
+        in->bad = in->bad || id < id_min || id > UINT32_MAX;
+        d->measures[i].word_id = (uint32_t)id;
+        id_min = id + rollup_measure_word_count(&d->measures[i]);
+    }
+    in->bad = in->bad || is_partial > 1 || id_next < id_min || id_next > UINT32_MAX ||
+              rollup_has_states(d) || rollup_word_count(d) > ROLLUP_WORDS_MAX;
 }
 
 static void decode_states(struct cursor *in, struct rollup_states *s)
@@ -267,19 +323,24 @@ void rollup_definition_decode(struct cursor *in, struct rollup_definition *d)
     d->source_id = cursor_varint(in);
     d->parent_id = cursor_varint(in);
     uint32_t precision = cursor_u8(in);
-    d->precision = precision % PRECISION_HAS_STATES;
+    d->precision = precision % PRECISION_IS_HISTORY;
+    d->history.is_level = (precision & PRECISION_IS_HISTORY) != 0;
+    size_t count_max = d->history.is_level ? (size_t)HISTORY_MEASURES_MAX : ROLLUP_MEASURES_MAX;
     d->width = (int64_t)cursor_u64(in);
     d->origin = (int64_t)cursor_u64(in);
     uint64_t count = cursor_varint(in);
-    in->bad = in->bad || d->width <= 0 || count > ROLLUP_MEASURES_MAX ||
+    in->bad = in->bad || d->width <= 0 || count > count_max ||
               (d->precision != 3 && d->precision != 6 && d->precision != 9);
     d->measure_count = in->bad ? 0 : (size_t)count;
     d->measures = mem_array(d->measure_count + 1, sizeof *d->measures);
     for (size_t i = 0; i < d->measure_count; i++) {
-        decode_measure(in, &d->measures[i]);
+        decode_measure(in, d->history.is_level, &d->measures[i]);
     }
     if (precision >= PRECISION_HAS_STATES) {
         decode_states(in, &d->states);
+    }
+    if (d->history.is_level) {
+        decode_history(in, d);
     }
     if (d->start_offset.is_set) {
         d->start_offset.months = (int32_t)cursor_u32(in);

@@ -11,6 +11,11 @@
  *   SUM:          values | low half | high half       of reals: values | sum | overflows
  *   MIN, MAX:     values | extreme
  *   FIRST, LAST:  0 none, 1 a value, 2 a null | value | its time from the start of the bucket
+ *   DROPS:        values | the sum of the values before each decrease
+ *
+ * Only a level of history (history.h) has DROPS, and FIRST and LAST of strings. The column of such
+ * a value holds the string. Its measures come and go, so each has the id of its first column in the
+ * store. A word that is null reads as 0.
  *
  * A *state view* is computed by SQL's executor, and needs cluster version 4. Its buckets are opaque
  * here, and are cut into pieces that fit a value. Its measures only list the columns that it reads.
@@ -21,6 +26,7 @@
  *   states:   signature u64 | flags u8 | time unit       after the measures, if precision has bit 7
  *   flags:    1 reads a tag that can change, 2 the time is an integer or a date
  *   measure:  function u8 | with nulls u8 | type u8 | column id
+ *   history:  is partial u8 | layout u64 | next word id | word id ...       if precision has bit 6
  *   offset:   months i32 | days i32 | microseconds i64       if the flags of declarations.h say so
  *
  * Numbers without a size are varints. Any thread. */
@@ -40,7 +46,8 @@ struct table;
 
 /* These limits affect the result of a command, so they must be equal on all nodes. */
 enum { ROLLUP_MEASURES_MAX = 256, ROLLUP_LEVELS_MAX = 8 };
-enum { ROLLUP_WORDS_MAX = 1 + (3 * ROLLUP_MEASURES_MAX) };
+enum { ROLLUP_WORDS_MAX = LIMIT_COLUMNS_MAX - 1 };
+enum { HISTORY_COLUMNS_MAX = 300, HISTORY_MEASURES_MAX = 6 * HISTORY_COLUMNS_MAX };
 
 enum { STATE_WORD_SIZE = 1, STATE_WORD_HASH, STATE_WORD_COUNT = 4 };
 enum { ROLLUP_PIECES_MAX = 64, ROLLUP_STATES_SIZE_MAX = ROLLUP_PIECES_MAX * LIMIT_STRING_SIZE_MAX };
@@ -52,6 +59,7 @@ enum measure_function {
     MEASURE_MAX,
     MEASURE_FIRST,
     MEASURE_LAST,
+    MEASURE_DROPS,
 };
 
 struct rollup_measure {
@@ -59,6 +67,15 @@ struct rollup_measure {
     bool with_nulls;      /* FIRST, LAST: a row counts even if its value is null */
     enum value_type type; /* type of the source column */
     uint32_t column_id;   /* in the source table */
+    uint32_t word_id; /* of a level of history: the id of the first word's column in the store */
+};
+
+/* Describes a level of history. All zero for any other view. */
+struct rollup_history {
+    bool is_level;
+    bool is_partial; /* it lacks columns, because the table has too many; no row may expire */
+    uint32_t word_id_next;
+    uint64_t layout; /* a hash of the names of the measures' columns, for exports */
 };
 
 /* The start_offset of a refresh policy, as an SQL interval. It needs cluster version 4. */
@@ -93,6 +110,7 @@ struct rollup_definition {
     size_t measure_count;
     struct rollup_states states;
     struct rollup_offset start_offset;
+    struct rollup_history history;
 };
 
 static inline bool rollup_has_states(const struct rollup_definition *d)
@@ -105,6 +123,17 @@ static inline bool rollup_has_states(const struct rollup_definition *d)
 static inline bool rollup_has_clock(const struct rollup_definition *d)
 {
     return !d->states.has_counted_time || d->states.unit_ns > 0;
+}
+
+static inline bool rollup_measure_is_end(const struct rollup_measure *m)
+{
+    return m->function == MEASURE_FIRST || m->function == MEASURE_LAST;
+}
+
+/* Whether the measure's second word stands for a string. */
+static inline bool rollup_measure_has_string(const struct rollup_measure *m)
+{
+    return rollup_measure_is_end(m) && value_is_long(m->type);
 }
 
 size_t rollup_measure_word_count(const struct rollup_measure *m);

@@ -127,6 +127,29 @@ static inline bool table_is_rollup(const struct table *t)
     return t->declared.rollup.width > 0;
 }
 
+/* Whether 't' is a level of another table's history (history.h). It is a materialized view too. */
+static inline bool table_is_history(const struct table *t)
+{
+    return t->declared.rollup.history.is_level;
+}
+
+/* Whether the table is under KEEP. */
+static inline bool table_has_history(const struct table *t)
+{
+    return t->declared.history.level_count > 0;
+}
+
+static inline bool table_can_have_history(const struct table *t)
+{
+    return !table_has_row_ids(t) && !t->internal && t->columns[0].type == VALUE_TIMESTAMP;
+}
+
+/* Whether lists of relations and the change stream leave 't' out. */
+static inline bool table_is_unlisted(const struct table *t)
+{
+    return t->declared.is_filling || table_is_history(t);
+}
+
 /* False for a view, a sequence and a hidden table. */
 static inline bool table_is_base_table(const struct table *t)
 {

@@ -70,6 +70,9 @@ static bool has_partial_index(const struct table *t)
  * the definition as malformed. */
 static bool fits_cluster_version(const struct catalog *c, const struct table *t)
 {
+    if (table_has_history(t) || table_is_history(t) || t->declared.history.is_own) {
+        return catalog_cluster_version(c) >= CLUSTER_VERSION_5;
+    }
     return catalog_cluster_version(c) >= CLUSTER_VERSION_4 ||
            (t->retention_start_ms == 0 && !table_has_counted_time(t) && !has_partial_index(t) &&
             !t->declared.rollup.start_offset.is_set && !rollup_has_states(&t->declared.rollup));

@@ -421,7 +421,7 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
     struct table_range removed = catalog_changed_tables(before, after);
     for (size_t i = removed.first; i < removed.end; i++) {
         const struct table *t = catalog_table(before, i);
-        if (!t->declared.is_filling && counterpart(after, t) == NULL) {
+        if (!table_is_unlisted(t) && counterpart(after, t) == NULL) {
             add_table(db, CHANGE_DROP_TABLE, NULL, t);
         }
     }
@@ -442,7 +442,7 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
     struct table_range added = catalog_changed_tables(after, before);
     for (size_t i = added.first; i < added.end; i++) {
         const struct table *t = catalog_table(after, i);
-        if (!t->declared.is_filling) {
+        if (!table_is_unlisted(t)) {
             compare_table(db, before, t);
         }
     }

@@ -384,7 +384,8 @@ void compaction_task_decode(struct cursor *in, struct compaction_task *out)
     out->index_until = cursor_varint(in);
     uint64_t count = cursor_varint(in);
     in->bad = in->bad || out->vgroup >= VGROUP_COUNT || out->index_from > out->index_until ||
-              out->index_until > out->index || count > CATALOG_TABLES_MAX + 1;
+              out->index_until > out->index ||
+              count > (CATALOG_TABLES_MAX * (1 + ROLLUP_LEVELS_MAX)) + 1;
     out->tables = in->bad ? NULL : mem_array((size_t)count + 1, sizeof *out->tables);
     uint64_t before = 0;
     for (uint64_t i = 0; i < count && !in->bad; i++) {

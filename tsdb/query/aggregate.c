@@ -17,7 +17,7 @@ enum { VECTOR_COUNT_MIN = 16 };
 static const char *const names[] = {
     [AGGREGATE_COUNT] = "count", [AGGREGATE_SUM] = "sum",       [AGGREGATE_AVG] = "avg",
     [AGGREGATE_MIN] = "min",     [AGGREGATE_MAX] = "max",       [AGGREGATE_FIRST] = "first",
-    [AGGREGATE_LAST] = "last",   [AGGREGATE_STDDEV] = "stddev",
+    [AGGREGATE_LAST] = "last",   [AGGREGATE_STDDEV] = "stddev", [AGGREGATE_DROPS] = "drops",
 };
 
 static uint64_t word_of(double v)
@@ -59,6 +59,8 @@ static enum value_type result_of(enum aggregate_function function, enum value_ty
     case AGGREGATE_AVG:
     case AGGREGATE_STDDEV:
         return number ? VALUE_DOUBLE : VALUE_TYPE_END;
+    case AGGREGATE_DROPS:
+        return type == VALUE_DOUBLE ? type : VALUE_TYPE_END;
     case AGGREGATE_MIN:
     case AGGREGATE_MAX:
     case AGGREGATE_FIRST:
@@ -68,16 +70,17 @@ static enum value_type result_of(enum aggregate_function function, enum value_ty
     return value_is_long(type) ? VALUE_TYPE_END : type;
 }
 
-enum err_code aggregate_init(struct aggregate *a, const struct table *table,
+static enum err_code resolve(struct aggregate *a, const struct table *table,
                              const struct query_aggregate *wanted, struct arena *arena,
                              struct err *e)
 {
     struct bytes column = wanted->column;
     enum aggregate_function function = wanted->function;
-    if (function < AGGREGATE_COUNT || function > AGGREGATE_STDDEV) {
+    if (function < AGGREGATE_COUNT ||
+        function > (a->partial ? AGGREGATE_DROPS : AGGREGATE_STDDEV)) {
         return err_set(e, ERR_INVALID, "an aggregate of the scan request is malformed");
     }
-    *a = (struct aggregate){.function = function};
+    a->function = function;
     bool rows = column.size == 0 && a->function == AGGREGATE_COUNT;
     enum err_code code = rows ? ERR_OK : table_need_column(table, column, &a->position, e);
     if (code != ERR_OK) {
@@ -86,7 +89,8 @@ enum err_code aggregate_init(struct aggregate *a, const struct table *table,
     const struct column *of = &table->columns[a->position];
     a->column_id = of->id;
     a->type = of->type;
-    a->type_result = result_of(a->function, a->type);
+    a->type_result =
+        a->partial && aggregate_has_string(a) ? a->type : result_of(a->function, a->type);
     if (a->type_result == VALUE_TYPE_END) {
         return err_set(e, ERR_INVALID, "no %s of column \"%s\", which is %s", names[function],
                        of->name, value_type_name(a->type));
@@ -95,6 +99,22 @@ enum err_code aggregate_init(struct aggregate *a, const struct table *table,
     (void)snprintf(name, NAME_SIZE, "%s(%s)", names[function], rows ? "*" : of->name);
     a->name = name;
     return ERR_OK;
+}
+
+enum err_code aggregate_init(struct aggregate *a, const struct table *table,
+                             const struct query_aggregate *wanted, struct arena *arena,
+                             struct err *e)
+{
+    *a = (struct aggregate){.partial = false};
+    return resolve(a, table, wanted, arena, e);
+}
+
+enum err_code aggregate_init_partial(struct aggregate *a, const struct table *table,
+                                     const struct query_aggregate *wanted, struct arena *arena,
+                                     struct err *e)
+{
+    *a = (struct aggregate){.partial = true};
+    return resolve(a, table, wanted, arena, e);
 }
 
 /* --- accumulating rows --- */
@@ -261,6 +281,23 @@ static void find_extreme(const struct aggregate *a, struct aggregate_state *s,
     }
 }
 
+static void append_drops(struct drops *d, struct drops later)
+{
+    d->sum += later.sum + (later.first < d->last ? d->last : 0);
+    d->last = later.last;
+}
+
+static void add_drops(struct aggregate_state *s, const uint64_t *words, size_t n)
+{
+    double first = decimal_value(DECIMAL_DOUBLE, words[0]);
+    struct drops d = s->count > 0 ? s->drops : (struct drops){first, first, 0};
+    for (size_t i = 0; i < n; i++) {
+        double v = decimal_value(DECIMAL_DOUBLE, words[i]);
+        append_drops(&d, (struct drops){v, v, 0});
+    }
+    s->drops = d;
+}
+
 /* Adds n > 0 non-null values to the state. */
 static void add_values(const struct aggregate *a, struct aggregate_state *s, const uint64_t *words,
                        size_t n)
@@ -283,6 +320,9 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
     case AGGREGATE_STDDEV:
         add_deviations(a->type, s, words, n);
         break;
+    case AGGREGATE_DROPS:
+        add_drops(s, words, n);
+        break;
     case AGGREGATE_COUNT:
     case AGGREGATE_FIRST:
     case AGGREGATE_LAST:
@@ -295,7 +335,7 @@ static void add_values(const struct aggregate *a, struct aggregate_state *s, con
  * the older series wins. Rows of one series arrive in their stored order. */
 static bool wins_tie(const struct aggregate *a, struct end_value v, const struct end_value *own)
 {
-    if (!a->ties_by_value) {
+    if (!a->ties_by_value || value_is_long(a->type)) {
         return v.series_id == own->series_id ? a->function == AGGREGATE_LAST
                                              : v.series_id < own->series_id;
     }
@@ -303,12 +343,18 @@ static bool wins_tie(const struct aggregate *a, struct end_value v, const struct
     return a->type == VALUE_BOOL && a->function == AGGREGATE_FIRST ? distance < 0 : distance > 0;
 }
 
-/* Replaces the state's FIRST value if 'v' is earlier, or its LAST value if 'v' is later. */
-static void take_end(const struct aggregate *a, struct aggregate_state *s, struct end_value v)
+bool aggregate_takes_end(const struct aggregate *a, const struct aggregate_state *s,
+                         struct end_value v)
 {
     const struct end_value *own = &s->end;
     bool nearer = a->function == AGGREGATE_FIRST ? v.time < own->time : v.time > own->time;
-    if (s->count == 0 || nearer || (v.time == own->time && wins_tie(a, v, own))) {
+    return s->count == 0 || nearer || (v.time == own->time && wins_tie(a, v, own));
+}
+
+/* Replaces the state's FIRST value if 'v' is earlier, or its LAST value if 'v' is later. */
+static void take_end(const struct aggregate *a, struct aggregate_state *s, struct end_value v)
+{
+    if (aggregate_takes_end(a, s, v)) {
         s->end = v;
     }
 }
@@ -401,7 +447,8 @@ static uint64_t word_for(const struct aggregate *a, const struct block_column *c
 bool aggregate_may_know_blocks(const struct aggregate *a)
 {
     bool sum = a->function == AGGREGATE_SUM || a->function == AGGREGATE_AVG;
-    return a->function != AGGREGATE_STDDEV && !(sum && value_is_real(a->type));
+    return a->function != AGGREGATE_STDDEV && a->function != AGGREGATE_DROPS &&
+           !aggregate_has_string(a) && !(sum && value_is_real(a->type));
 }
 
 bool aggregate_knows_block(const struct aggregate *a, const struct block_column *c)
@@ -496,6 +543,9 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
     case AGGREGATE_STDDEV:
         merge_deviations(a->type, s, other);
         break;
+    case AGGREGATE_DROPS:
+        append_drops(&s->drops, other->drops);
+        break;
     case AGGREGATE_FIRST:
     case AGGREGATE_LAST:
         take_end(a, s, other->end);
@@ -562,6 +612,9 @@ enum err_code aggregate_result(const struct aggregate *a, const struct aggregate
     case AGGREGATE_MIN:
     case AGGREGATE_MAX:
         *word = s->extreme;
+        break;
+    case AGGREGATE_DROPS:
+        *word = word_of(s->drops.sum);
         break;
     case AGGREGATE_FIRST:
     case AGGREGATE_LAST:

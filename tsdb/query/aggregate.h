@@ -48,6 +48,11 @@ struct end_value {
     bool is_null;
 };
 
+/* A counter has gained last - first + sum. */
+struct drops {
+    double first, last, sum;
+};
+
 struct deviation {
     uint64_t base;  /* the first value */
     double mean;    /* mean of (value - base) */
@@ -64,6 +69,7 @@ struct aggregate_state {
         struct wide_sum wide_sum;   /* SUM, AVG of integers */
         struct real_sum real_sum;   /* SUM, AVG of floating-point numbers */
         struct deviation deviation; /* STDDEV */
+        struct drops drops;         /* DROPS */
         uint64_t extreme;           /* MIN, MAX */
         uint64_t filled;            /* the result, if 'is_filled' */
     };
@@ -73,6 +79,22 @@ struct aggregate_state {
 MUST_CHECK enum err_code aggregate_init(struct aggregate *a, const struct table *table,
                                         const struct query_aggregate *wanted, struct arena *arena,
                                         struct err *e);
+/* The same for a partial scan, which also takes DROPS, and FIRST and LAST of strings. */
+MUST_CHECK enum err_code aggregate_init_partial(struct aggregate *a, const struct table *table,
+                                                const struct query_aggregate *wanted,
+                                                struct arena *arena, struct err *e);
+
+/* Whether the state's word stands for a string. Only buckets.h can add to such a state. */
+static inline bool aggregate_has_string(const struct aggregate *a)
+{
+    return (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) &&
+           value_is_long(a->type);
+}
+
+/* Whether 'v' replaces the value in a state of FIRST or LAST. Among strings of the same time,
+ * 'ties_by_value' is left to the caller. */
+bool aggregate_takes_end(const struct aggregate *a, const struct aggregate_state *s,
+                         struct end_value v);
 /* Adds rows [from, to) of one series to the state. */
 void aggregate_add(const struct aggregate *a, struct aggregate_state *s, const struct rows *rows,
                    size_t from, size_t to);

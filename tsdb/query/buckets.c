@@ -30,11 +30,13 @@ size_t buckets_item_size(size_t aggregate_count)
 size_t buckets_size(const struct buckets *b)
 {
     return b->capacity * sizeof *b->items + b->states_capacity * sizeof *b->states +
-           b->slot_count * sizeof *b->slots;
+           b->slot_count * sizeof *b->slots + b->strings_size;
 }
 
 void buckets_deinit(struct buckets *b)
 {
+    buckets_clear(b);
+    mem_free(b->strings);
     mem_free(b->items);
     mem_free(b->states);
     mem_free(b->slots);
@@ -43,6 +45,10 @@ void buckets_deinit(struct buckets *b)
 
 void buckets_clear(struct buckets *b)
 {
+    while (b->string_count > 0) {
+        buf_deinit(&b->strings[--b->string_count]);
+    }
+    b->strings_size = 0;
     b->count = 0;
     b->recent = 0;
     b->hashed = false;
@@ -231,6 +237,61 @@ enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_
     }
 }
 
+/* --- FIRST and LAST of strings --- */
+
+struct bytes buckets_string(const struct buckets *b, const struct aggregate_state *s)
+{
+    return s->count > 0 ? buf_bytes(&b->strings[s->end.word]) : (struct bytes){0};
+}
+
+enum err_code buckets_merge_string(struct buckets *b, size_t aggregate,
+                                   const struct aggregate_state *other, struct bytes value,
+                                   struct err *e)
+{
+    const struct aggregate *a = &b->aggregates[aggregate];
+    struct aggregate_state *s = &b->states[b->items[b->recent].states_at + aggregate];
+    bool is_tie = a->ties_by_value && s->count > 0 && s->end.time == other->end.time;
+    if (other->count == 0 || !(is_tie ? bytes_compare(value, buckets_string(b, s)) > 0
+                                      : aggregate_takes_end(a, s, other->end))) {
+        return ERR_OK;
+    }
+    size_t position = s->count > 0 ? s->end.word : b->string_count;
+    if (s->count == 0) {
+        b->strings = mem_grow(b->strings, &b->string_capacity, position + 1, sizeof *b->strings);
+        b->strings[b->string_count++] = (struct buf){0};
+    }
+    *s = *other;
+    s->end.word = position;
+    struct buf *kept = &b->strings[position];
+    b->strings_size -= kept->capacity;
+    buf_reset(kept);
+    buf_put_bytes(kept, value);
+    b->strings_size += kept->capacity;
+    return b->strings_size <= b->size_max
+               ? ERR_OK
+               : err_set(e, ERR_FULL,
+                         "the first and last strings of the time buckets take more than %zu MiB: "
+                         "request a shorter time range, wider buckets or fewer series",
+                         b->size_max / LIMIT_MIB);
+}
+
+/* Offers each row that has the first or last time, since a hypertable may have several. */
+static enum err_code add_strings(struct buckets *b, size_t aggregate, const struct rows *rows,
+                                 size_t from, size_t to, struct err *e)
+{
+    const struct aggregate *a = &b->aggregates[aggregate];
+    struct aggregate_state end = {0};
+    aggregate_add(a, &end, rows, from, to);
+    enum err_code code = ERR_OK;
+    for (size_t row = end.count > 0 ? rows_find(rows, from, end.end.time) : to;
+         row < to && rows->times[row] == end.end.time && code == ERR_OK; row++) {
+        struct aggregate_state s = {0};
+        aggregate_add(a, &s, rows, row, row + 1);
+        code = buckets_merge_string(b, aggregate, &s, rows_string(rows, s.end.word), e);
+    }
+    return code;
+}
+
 /* --- rows --- */
 
 /* Returns the first row after time 'last'. Uses galloping search, because most buckets hold few
@@ -264,7 +325,11 @@ enum err_code buckets_add(struct buckets *b, size_t group, const struct rows *ro
         }
         struct aggregate_state *states = b->states + b->items[b->recent].states_at;
         for (size_t i = 0; i < b->aggregate_count; i++) {
-            aggregate_add(&b->aggregates[i], &states[i], rows, from, to);
+            if (!aggregate_has_string(&b->aggregates[i])) {
+                aggregate_add(&b->aggregates[i], &states[i], rows, from, to);
+            } else if (add_strings(b, i, rows, from, to, e) != ERR_OK) {
+                return ERR_FULL;
+            }
         }
         from = to;
     }
@@ -318,7 +383,11 @@ enum err_code buckets_merge(struct buckets *b, size_t group, const struct bucket
         const struct aggregate_state *others = buckets_states(from, *at);
         struct aggregate_state *states = b->states + b->items[b->recent].states_at;
         for (size_t i = 0; i < b->aggregate_count && code == ERR_OK; i++) {
-            aggregate_merge(&b->aggregates[i], &states[i], &others[i]);
+            if (aggregate_has_string(&b->aggregates[i])) {
+                code = buckets_merge_string(b, i, &others[i], buckets_string(from, &others[i]), e);
+            } else {
+                aggregate_merge(&b->aggregates[i], &states[i], &others[i]);
+            }
         }
     }
     return code;

@@ -33,6 +33,11 @@ struct buckets {
     uint32_t *slots; /* hash table: 1 + position in items, 0: free */
     size_t slot_count;
     size_t recent; /* position of the most recently used bucket */
+    struct buf
+        *strings; /* the values of FIRST and LAST; the word of such a state is a position here */
+    size_t string_count;
+    size_t string_capacity;
+    size_t strings_size;
 };
 
 void buckets_init(struct buckets *b, const struct aggregate *aggregates, size_t aggregate_count,
@@ -58,6 +63,13 @@ MUST_CHECK enum err_code buckets_add_count(struct buckets *b, size_t group, int6
  * 'from' must be ordered by group. */
 MUST_CHECK enum err_code buckets_merge(struct buckets *b, size_t group, const struct buckets *from,
                                        size_t *at, struct err *e);
+/* Merges a state for which aggregate_has_string() holds into that of the most recently used bucket.
+ * 'value' is copied. ERR_FULL: the strings take too much memory. */
+MUST_CHECK enum err_code buckets_merge_string(struct buckets *b, size_t aggregate,
+                                              const struct aggregate_state *other,
+                                              struct bytes value, struct err *e);
+/* Returns the string of such a state of 'b'. It is valid until 'b' changes. */
+struct bytes buckets_string(const struct buckets *b, const struct aggregate_state *s);
 /* Creates an empty bucket that contains 'time', unless it exists. */
 MUST_CHECK enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time,
                                            struct err *e);

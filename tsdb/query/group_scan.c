@@ -47,6 +47,7 @@ struct group_scan {
     struct group_range range;
     struct buckets buckets; /* merged from all partitions */
     /* State of the RETURNING phase. */
+    struct rows strings;       /* only its heap is used: the strings of the batch */
     size_t given;              /* number of buckets already returned */
     uint32_t *group_positions; /* of each group: 1 + its position in the batch, or 0 */
 };
@@ -76,6 +77,7 @@ void group_scan_close(struct group_scan *g)
     }
     series_groups_deinit(&g->groups);
     buckets_deinit(&g->buckets);
+    buf_deinit(&g->strings.heap);
     mem_free(g->group_positions);
     mem_free(g);
 }
@@ -461,7 +463,7 @@ static enum err_code set_results(const struct group_scan *g, size_t at, struct b
     return ERR_OK;
 }
 
-static void set_states(const struct group_scan *g, struct batch_builder *out)
+static void set_states(struct group_scan *g, struct batch_builder *out)
 {
     size_t width = g->request->aggregate_count;
     struct aggregate_state *states = batch_builder_states(out, width);
@@ -469,6 +471,15 @@ static void set_states(const struct group_scan *g, struct batch_builder *out)
         memcpy(states + i * width, buckets_states(&g->buckets, g->given + i),
                width * sizeof *states);
     }
+    buf_reset(&g->strings.heap);
+    for (size_t k = 0; k < width && g->buckets.string_count > 0; k++) {
+        for (size_t i = 0;
+             aggregate_has_string(&g->request->aggregates[k]) && i < out->batch.row_count; i++) {
+            struct aggregate_state *s = &states[(i * width) + k];
+            s->end.word = rows_put_string(&g->strings, buckets_string(&g->buckets, s));
+        }
+    }
+    out->batch.strings = buf_bytes(&g->strings.heap);
 }
 
 static enum err_code fill_batch(struct group_scan *g, size_t max, size_t size_max,

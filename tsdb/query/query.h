@@ -37,6 +37,8 @@ enum aggregate_function {
     AGGREGATE_FIRST = 6,
     AGGREGATE_LAST = 7,
     AGGREGATE_STDDEV = 8,
+    /* Only in a partial scan of one series: the sum of the values before each decrease. */
+    AGGREGATE_DROPS = 9,
 };
 
 /* The values match tidemark.v1.Order. */

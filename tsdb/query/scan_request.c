@@ -166,10 +166,10 @@ static enum err_code add_aggregate(struct scan_request *r, const struct query_ag
                                    bool ties_by_value, struct err *e)
 {
     struct aggregate *a = &r->aggregates[r->aggregate_count];
-    enum err_code code = aggregate_init(a, r->table, wanted, &r->arena, e);
+    enum err_code code = r->partial ? aggregate_init_partial(a, r->table, wanted, &r->arena, e)
+                                    : aggregate_init(a, r->table, wanted, &r->arena, e);
     if (code == ERR_OK) {
         a->column = a->position == 0 ? 0 : read_too(r, a->position);
-        a->partial = r->partial;
         a->with_nulls = r->partial && wanted->with_nulls;
         a->ties_by_value = ties_by_value && !a->with_nulls &&
                            (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST);

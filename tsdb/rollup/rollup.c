@@ -15,14 +15,14 @@ static bool measure_of(const struct aggregate *a, struct rollup_measure *out)
         [AGGREGATE_COUNT] = MEASURE_COUNT, [AGGREGATE_SUM] = MEASURE_SUM,
         [AGGREGATE_AVG] = MEASURE_SUM,     [AGGREGATE_MIN] = MEASURE_MIN,
         [AGGREGATE_MAX] = MEASURE_MAX,     [AGGREGATE_FIRST] = MEASURE_FIRST,
-        [AGGREGATE_LAST] = MEASURE_LAST,
+        [AGGREGATE_LAST] = MEASURE_LAST,   [AGGREGATE_DROPS] = MEASURE_DROPS,
     };
-    if (a->function > AGGREGATE_LAST) {
+    if (a->function == AGGREGATE_STDDEV) {
         return false;
     }
     enum measure_function function = functions[a->function];
     *out = (struct rollup_measure){function, a->with_nulls && function >= MEASURE_FIRST, a->type,
-                                   a->column_id};
+                                   a->column_id, 0};
     return true;
 }
 
@@ -32,8 +32,31 @@ size_t rollup_word_of(const struct rollup_definition *d, const struct aggregate 
         return 0;
     }
     struct rollup_measure m;
-    size_t word = measure_of(a, &m) ? rollup_find_word(d, &m) : 0;
+    if (!measure_of(a, &m)) {
+        return SIZE_MAX;
+    }
+    m.with_nulls = m.with_nulls && !d->history.is_level;
+    size_t word = rollup_find_word(d, &m);
     return word != 0 ? word : SIZE_MAX;
+}
+
+size_t rollup_further_words(const struct rollup_definition *d, const struct aggregate *a,
+                            size_t words[2])
+{
+    struct rollup_measure m;
+    if (!d->history.is_level || !measure_of(a, &m)) {
+        return 0;
+    }
+    if (m.function == MEASURE_DROPS) {
+        m.function = MEASURE_FIRST;
+        words[0] = rollup_find_word(d, &m);
+        m.function = MEASURE_LAST;
+        words[1] = rollup_find_word(d, &m);
+        return 2;
+    }
+    /* A level begins with MIN and MAX of the time. */
+    words[0] = m.function == MEASURE_FIRST ? 1 : 3;
+    return m.with_nulls ? 1 : 0;
 }
 
 size_t rollup_state_word_count(const struct aggregate *a)

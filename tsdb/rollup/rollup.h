@@ -29,6 +29,12 @@ MUST_CHECK enum err_code rollup_define(struct table *view, const struct catalog 
  * view does not store it. */
 size_t rollup_word_of(const struct rollup_definition *d, const struct aggregate *a);
 
+/* A level of history completes some states from other measures. FIRST and LAST with nulls need the
+ * time of the bucket's first or last row, and DROPS needs its first and last value. Gives the first
+ * words of those measures, and returns their number. */
+size_t rollup_further_words(const struct rollup_definition *d, const struct aggregate *a,
+                            size_t words[2]);
+
 /* Returns how many words of a bucket the aggregate's state occupies. */
 size_t rollup_state_word_count(const struct aggregate *a);
 

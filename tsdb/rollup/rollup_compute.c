@@ -14,7 +14,7 @@
 #include "tsdb/rollup/rollup_window.h"
 #include "tsdb/rollup/rollup_words.h"
 
-enum { RUN_STATES_MAX = 32 * 1024 };
+enum { RUN_STATES_MAX = 32 * 1024, RUN_STRINGS_SIZE_MAX = 4 * LIMIT_MIB };
 
 struct rollup_compute {
     /* Its aggregates are the row count, followed by the view's measures. */
@@ -24,6 +24,7 @@ struct rollup_compute {
     size_t count; /* number of complete buckets */
     uint64_t words[ROLLUP_WORDS_MAX];
     size_t word_count;
+    struct buf strings;
 
     /* A state view uses these fields instead of 'request', 'reader' and 'buckets'. */
     struct rollup_window *window;
@@ -39,10 +40,12 @@ static void init_request(struct scan_request *r, const struct tsdb_view *v,
         [MEASURE_COUNT] = AGGREGATE_COUNT, [MEASURE_SUM] = AGGREGATE_SUM,
         [MEASURE_MIN] = AGGREGATE_MIN,     [MEASURE_MAX] = AGGREGATE_MAX,
         [MEASURE_FIRST] = AGGREGATE_FIRST, [MEASURE_LAST] = AGGREGATE_LAST,
+        [MEASURE_DROPS] = AGGREGATE_DROPS,
     };
     const struct table *source = catalog_table_of_id(v->version->catalog, d->source_id);
     CHECK(source != NULL);
-    struct query_aggregate aggregates[1 + ROLLUP_MEASURES_MAX] = {{.function = AGGREGATE_COUNT}};
+    struct query_aggregate *aggregates = mem_array(1 + d->measure_count, sizeof *aggregates);
+    aggregates[0].function = AGGREGATE_COUNT;
     for (size_t i = 0; i < d->measure_count; i++) {
         const struct rollup_measure *m = &d->measures[i];
         size_t place = table_place_of_id(source, m->column_id);
@@ -60,6 +63,7 @@ static void init_request(struct scan_request *r, const struct tsdb_view *v,
     enum err_code code = scan_request_init(r, v->version->catalog, &query, NULL);
     CHECK(code == ERR_OK); /* rollup_check_references() has accepted the catalog */
     r->index = v->index;
+    mem_free(aggregates);
 }
 
 struct rollup_compute *rollup_compute_open(const struct tsdb_view *v, const struct table *view,
@@ -89,6 +93,7 @@ void rollup_compute_close(struct rollup_compute *c)
         rollup_window_close(c->window);
         rollup_reader_close(c->reader);
         buckets_deinit(&c->buckets);
+        buf_deinit(&c->strings);
         scan_request_deinit(&c->request);
         mem_free(c);
     }
@@ -184,6 +189,7 @@ enum err_code rollup_compute_run(struct rollup_compute *c, const struct series *
     buckets_clear(b);
     rollup_reader_begin(c->reader, s, from, until);
     while (!done && (b->count < 2 || (b->count * b->aggregate_count < RUN_STATES_MAX &&
+                                      b->strings_size < RUN_STRINGS_SIZE_MAX &&
                                       rollup_reader_work(c->reader) < work_end))) {
         enum err_code code = rollup_reader_read(c->reader, b, 0, &done, e);
         if (code != ERR_OK) {
@@ -244,9 +250,15 @@ const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i)
     }
     const struct aggregate_state *states = buckets_states(&c->buckets, i);
     uint64_t *at = c->words;
+    buf_reset(&c->strings);
     for (size_t k = 0; k < c->request.aggregate_count; k++) {
         const struct aggregate *a = &c->request.aggregates[k];
         rollup_words_of_state(a, &states[k], rollup_compute_start(c, i), at);
+        if (aggregate_has_string(a)) {
+            struct bytes value = buckets_string(&c->buckets, &states[k]);
+            at[1] = value.size;
+            buf_put_bytes(&c->strings, value);
+        }
         at += rollup_state_word_count(a);
     }
     return c->words;
@@ -256,9 +268,12 @@ void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int
 {
     rollup_run_put(run, before, rollup_compute_start(c, i), rollup_compute_words(c, i),
                    c->word_count);
-    if (c->engine != NULL) {
-        buf_put_bytes(run, c->states[i].states);
-    }
+    buf_put_bytes(run, c->engine != NULL ? c->states[i].states : buf_bytes(&c->strings));
+}
+
+struct bytes rollup_compute_strings(const struct rollup_compute *c)
+{
+    return buf_bytes(&c->strings);
 }
 
 uint64_t rollup_compute_work(const struct rollup_compute *c)

@@ -59,6 +59,9 @@ int64_t rollup_compute_start(const struct rollup_compute *c, size_t i);
 /* Valid until the next call. */
 const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i);
 
+/* The strings that belong to the words of the last call, one after the other. */
+struct bytes rollup_compute_strings(const struct rollup_compute *c);
+
 /* Appends bucket i to a run (rollup_words.h). */
 void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before);
 /* In the units of series_reader_work(). */

@@ -46,6 +46,9 @@ static uint64_t hash_definition(const struct rollup_definition *d)
         buf_put_u8(&b, d->measures[i].with_nulls ? 1 : 0);
         buf_put_u8(&b, (uint8_t)d->measures[i].type);
     }
+    if (d->history.is_level) {
+        buf_put_u64(&b, d->history.layout);
+    }
     uint64_t hash = hash64(buf_bytes(&b));
     buf_deinit(&b);
     return hash;

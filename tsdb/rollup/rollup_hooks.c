@@ -323,6 +323,7 @@ void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t ind
 /* --- expiry --- */
 
 struct expiry {
+    const struct catalog *catalog;
     const struct rollups *rollups;
     uint64_t now_ms;
     bool is_held;
@@ -333,6 +334,10 @@ struct expiry {
  * would give 'due'. */
 static int64_t floor_for(const struct expiry *x, const struct rollup_state *s, int64_t due)
 {
+    const struct table *view = catalog_table_of_id(x->catalog, s->id);
+    if (view != NULL && view->declared.rollup.history.is_partial) {
+        return INT64_MIN;
+    }
     int64_t floor = x->is_held && s->watermark < due ? s->watermark : due;
     if (x->is_rounded) {
         floor = rollup_round_down(&s->scale, floor);
@@ -359,15 +364,18 @@ static int64_t floor_at(const void *expiry, const struct table *t)
 
 int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t now_ms)
 {
-    return floor_at(&(struct expiry){.rollups = v->rollups, .now_ms = now_ms, .is_rounded = true},
-                    t);
+    return floor_at(
+        &(struct expiry){
+            .catalog = v->catalog, .rollups = v->rollups, .now_ms = now_ms, .is_rounded = true},
+        t);
 }
 
 /* The new cutoff is a bucket boundary of the view that limits it. It may fall inside a bucket of
  * another view. That bucket is then clean and due to expire, so it is frozen whole. */
 void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms)
 {
-    const struct expiry x = {next->rollups, now_ms, !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_HOLD),
+    const struct expiry x = {next->catalog, next->rollups, now_ms,
+                             !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_HOLD),
                              !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_CUTOFF)};
     struct catalog *before = next->catalog;
     next->catalog = catalog_with_floors(before, floor_at, &x);

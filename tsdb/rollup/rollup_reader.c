@@ -12,10 +12,17 @@
 
 enum { STATE_WORDS_MAX = 3 };
 
+/* The columns of rollup_further_words(). */
+struct further {
+    size_t count;
+    size_t columns[2];
+};
+
 /* Reads the stored buckets of one level of the plan. */
 struct level_reader {
     struct scan_request request; /* scans the view's store table */
     size_t *columns;             /* for each aggregate, the column of its first word in 'rows' */
+    struct further *further;     /* for each aggregate */
     struct series_reader *reader;
     struct rows rows;
 };
@@ -44,11 +51,17 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
 {
     const struct rollup_definition *d = &level->view->declared.rollup;
     bool is_read[ROLLUP_WORDS_MAX] = {false};
+    l->further = mem_array(r->aggregate_count, sizeof *l->further);
     for (size_t i = 0; i < r->aggregate_count; i++) {
         size_t word = rollup_word_of(d, &r->aggregates[i]);
         CHECK(word != SIZE_MAX);
         for (size_t k = 0; k < rollup_state_word_count(&r->aggregates[i]); k++) {
             is_read[word + k] = true;
+        }
+        struct further *f = &l->further[i];
+        f->count = rollup_further_words(d, &r->aggregates[i], f->columns);
+        for (size_t k = 0; k < f->count; k++) {
+            is_read[f->columns[k]] = is_read[f->columns[k] + 1] = true;
         }
     }
     struct scan_request *own = &l->request;
@@ -65,6 +78,9 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
     l->columns = arena_array(&own->arena, r->aggregate_count, sizeof *l->columns);
     for (size_t i = 0; i < r->aggregate_count; i++) {
         l->columns[i] = column_of_word[rollup_word_of(d, &r->aggregates[i])];
+        for (size_t k = 0; k < l->further[i].count; k++) {
+            l->further[i].columns[k] = column_of_word[l->further[i].columns[k]];
+        }
     }
     l->reader = series_reader_new(v, own);
     rows_init(&l->rows, own->table, own->positions, own->read_count);
@@ -95,6 +111,7 @@ void rollup_reader_close(struct rollup_reader *r)
         struct level_reader *l = &r->levels[i];
         series_reader_close(l->reader);
         rows_deinit(&l->rows);
+        mem_free(l->further);
         scan_request_deinit(&l->request);
     }
     series_reader_close(r->reader);
@@ -160,7 +177,15 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
             const struct aggregate *a = &r->request->aggregates[i];
             struct aggregate_state s;
             rollup_state_of_words(a, rows, l->columns[i], row, &s);
-            aggregate_merge(a, &states[i], &s);
+            if (l->further[i].count > 0) {
+                rollup_state_complete(a, rows, l->further[i].columns, row, &s);
+            }
+            if (!aggregate_has_string(a)) {
+                aggregate_merge(a, &states[i], &s);
+            } else if (buckets_merge_string(out, i, &s, rows_string(rows, s.end.word), e) !=
+                       ERR_OK) {
+                return ERR_FULL;
+            }
         }
     }
     (void)atomic_fetch_add_explicit(&r->plan->stored_count, rows->count, memory_order_relaxed);

@@ -104,8 +104,12 @@ static enum err_code read_old(struct refresher *r, struct err *e)
 
 static bool is_stored(const struct refresher *r, const uint64_t *words)
 {
+    struct cursor strings = cursor_of(rollup_compute_strings(r->compute));
     for (size_t i = 0; i < r->word_count; i++) {
-        if (r->old.columns[i].words[r->old_at] != words[i]) {
+        uint64_t old = r->old.columns[i].words[r->old_at];
+        if (value_is_long(r->old.columns[i].type)
+                ? !bytes_equal(rows_string(&r->old, old), cursor_take(&strings, words[i]))
+                : old != words[i]) {
             return false;
         }
     }

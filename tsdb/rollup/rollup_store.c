@@ -45,6 +45,20 @@ static void add_pieces(const struct store_change *c, struct write_batch *w)
     }
 }
 
+/* Takes the next string of each row. The column's words are their sizes. */
+static void add_strings(struct store_change *c, struct write_batch *w, struct write_column *column)
+{
+    struct bytes *strings = arena_array(&w->arena, w->row_count, sizeof *strings);
+    struct cursor sizes = cursor_of(column->values);
+    for (size_t row = 0; row < w->row_count; row++) {
+        struct cursor rest = cursor_of(c->states[row]);
+        strings[row] = cursor_take(&rest, cursor_u64(&sizes));
+        c->states[row] = cursor_take(&rest, rest.size);
+    }
+    *column =
+        (struct write_column){.place = column->place, .type = column->type, .strings = strings};
+}
+
 /* Writes the bucket rows that are buffered in c->columns to the store. */
 static void store_rows(struct store_change *c, uint64_t series_id)
 {
@@ -62,6 +76,9 @@ static void store_rows(struct store_change *c, uint64_t series_id)
     for (size_t i = 0; i < w.column_count; i++) {
         w.columns[i] = (struct write_column){
             .place = i, .type = store->columns[i].type, .values = buf_bytes(&c->columns[i])};
+        if (value_is_long(w.columns[i].type)) {
+            add_strings(c, &w, &w.columns[i]);
+        }
     }
     if (rollup_has_states(&c->view->declared.rollup)) {
         add_pieces(c, &w);
@@ -77,7 +94,7 @@ static void store_rows(struct store_change *c, uint64_t series_id)
 
 static void gather_row(struct store_change *c, const struct rollup_run *r)
 {
-    if (rollup_has_states(r->definition)) {
+    if (rollup_has_states(r->definition) || r->definition->history.is_level) {
         size_t row = c->columns[0].size / sizeof(uint64_t);
         c->states = mem_grow(c->states, &c->states_capacity, row + 1, sizeof *c->states);
         c->states[row] = r->states;

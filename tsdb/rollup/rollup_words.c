@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/utf8.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -20,6 +21,8 @@ void rollup_words_of_state(const struct aggregate *a, const struct aggregate_sta
     }
     if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
         words[1] = s->extreme;
+    } else if (a->function == AGGREGATE_DROPS) {
+        memcpy(&words[1], &s->drops.sum, sizeof words[1]);
     } else if (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) {
         words[0] = s->end.is_null ? END_NULL : END_VALUE;
         words[1] = s->end.is_null ? 0 : s->end.word;
@@ -54,6 +57,8 @@ void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, s
     uint64_t word = words[1].words[row];
     if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
         s->extreme = word;
+    } else if (a->function == AGGREGATE_DROPS) {
+        memcpy(&s->drops.sum, &word, sizeof word);
     } else if (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) {
         int64_t time = (int64_t)((uint64_t)rows->times[row] + words[2].words[row]);
         s->count = 1;
@@ -63,6 +68,21 @@ void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, s
         s->real_sum.overflows = words[2].words[row];
     } else {
         s->wide_sum = (struct wide_sum){word, words[2].words[row]};
+    }
+}
+
+void rollup_state_complete(const struct aggregate *a, const struct rows *rows,
+                           const size_t columns[2], size_t row, struct aggregate_state *s)
+{
+    const struct rows_column *words = rows->columns + columns[0];
+    if (a->function == AGGREGATE_DROPS) {
+        memcpy(&s->drops.first, &words[1].words[row], sizeof s->drops.first);
+        memcpy(&s->drops.last, &rows->columns[columns[1] + 1].words[row], sizeof s->drops.last);
+        return;
+    }
+    int64_t time = (int64_t)words[1].words[row];
+    if (words[0].words[row] != 0 && (s->count == 0 || s->end.time != time)) {
+        *s = (struct aggregate_state){.count = 1, .end = {0, time, rows->series_id, true}};
     }
 }
 
@@ -86,7 +106,23 @@ void rollup_run_begin(struct rollup_run *r, const struct rollup_definition *d, s
     r->word_count = rollup_word_count(d);
     r->in = cursor_of(run);
     r->count = 0;
+    r->states = (struct bytes){0};
     r->start = INT64_MIN;
+}
+
+static void take_strings(struct rollup_run *r)
+{
+    const uint64_t *at = r->words + 1;
+    size_t size = 0;
+    for (size_t i = 0; i < r->definition->measure_count; i++) {
+        const struct rollup_measure *m = &r->definition->measures[i];
+        if (rollup_measure_has_string(m)) {
+            r->in.bad = r->in.bad || at[1] > LIMIT_STRING_SIZE_MAX;
+            size += at[1];
+        }
+        at += rollup_measure_word_count(m);
+    }
+    r->states = cursor_take(&r->in, r->in.bad ? 0 : size);
 }
 
 bool rollup_run_next(struct rollup_run *r)
@@ -105,19 +141,27 @@ bool rollup_run_next(struct rollup_run *r)
     if (r->words[0] != 0 && rollup_has_states(r->definition)) {
         r->in.bad = r->in.bad || r->words[STATE_WORD_SIZE] > ROLLUP_STATES_SIZE_MAX;
         r->states = cursor_take(&r->in, r->in.bad ? 0 : (size_t)r->words[STATE_WORD_SIZE]);
+    } else if (r->words[0] != 0 && r->definition->history.is_level) {
+        take_strings(r);
     }
     return !r->in.bad;
 }
 
-static bool has_valid_words(const struct rollup_definition *d, const uint64_t *words)
+static bool has_valid_words(const struct rollup_definition *d, const uint64_t *words,
+                            struct cursor strings)
 {
     bool valid = words[0] <= INT64_MAX;
     const uint64_t *at = words + 1;
     for (size_t i = 0; valid && words[0] != 0 && !rollup_has_states(d) && i < d->measure_count;
          i++) {
         const struct rollup_measure *m = &d->measures[i];
-        valid = at[0] <= (m->function >= MEASURE_FIRST ? (uint64_t)END_NULL : words[0]) &&
-                (m->function < MEASURE_MIN || value_word_is_valid(m->type, at[1]));
+        valid = at[0] <= (rollup_measure_is_end(m) ? (uint64_t)END_NULL : words[0]) &&
+                (m->function < MEASURE_MIN || value_is_long(m->type) ||
+                 value_word_is_valid(m->type, at[1]));
+        if (rollup_measure_has_string(m)) {
+            struct bytes value = cursor_take(&strings, at[1]);
+            valid = valid && (m->type != VALUE_STRING || utf8_is_valid(value));
+        }
         at += rollup_measure_word_count(m);
     }
     return valid;
@@ -129,7 +173,8 @@ bool rollup_run_is_valid(const struct rollup_definition *d, struct bytes run)
     struct rollup_run r;
     rollup_run_begin(&r, d, run);
     while (rollup_run_next(&r)) {
-        if (rollup_round_down(&scale, r.start) != r.start || !has_valid_words(d, r.words)) {
+        if (rollup_round_down(&scale, r.start) != r.start ||
+            !has_valid_words(d, r.words, cursor_of(r.states))) {
             return false;
         }
     }

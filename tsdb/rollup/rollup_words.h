@@ -5,7 +5,8 @@
  *   run:     bucket ...                                          by ascending start
  *   bucket:  step varint | rows varint | word varint ...         no words follow 0 rows
  *
- * The states of a state view follow its words.
+ * The states of a state view follow its words. So do the strings of a level of history, each of
+ * which has its size in place of its word.
  * A step counts from the start of the bucket before, or from INT64_MIN. Words are in zigzag form.
  * Any thread. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_WORDS_H
@@ -24,6 +25,10 @@ void rollup_words_of_bucket(const struct rollup_bucket *b, uint64_t words[STATE_
 void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, size_t column,
                            size_t row, struct aggregate_state *s);
 
+/* Completes such a state. 'columns' are those of rollup_further_words(). */
+void rollup_state_complete(const struct aggregate *a, const struct rows *rows,
+                           const size_t columns[2], size_t row, struct aggregate_state *s);
+
 /* Appends a bucket to an encoded run. If 'words' is NULL, it encodes the bucket's removal. *before
  * tracks the previous start, and begins as INT64_MIN. */
 void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint64_t *words,
@@ -37,7 +42,7 @@ struct rollup_run {
     int64_t start;
     /* words[0] is the row count; 0 means that the bucket is removed. */
     uint64_t words[ROLLUP_WORDS_MAX];
-    struct bytes states; /* borrowed from the run */
+    struct bytes states; /* or the strings; borrowed from the run */
 };
 
 void rollup_run_begin(struct rollup_run *r, const struct rollup_definition *d, struct bytes run);

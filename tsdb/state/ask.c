@@ -201,7 +201,7 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
     uint64_t count = 0;
     for (size_t i = first; i < end; i++) {
         const struct table *t = catalog_table(v->catalog, i);
-        if (t->declared.is_filling ||
+        if (table_is_unlisted(t) ||
             !access_may_see(v->access, asker.actor, bytes_str(t->database), bytes_str(t->name))) {
             continue;
         }

@@ -202,6 +202,7 @@ static struct value answer_of(const struct sample *s, enum aggregate_function fu
     case AGGREGATE_MAX:
     case AGGREGATE_FIRST:
     case AGGREGATE_LAST:
+    case AGGREGATE_DROPS:
         break;
     }
     return (struct value){s->count > 0, s->count > 0 ? pick(s, function) : 0};

@@ -5,7 +5,7 @@
 
 TEST(rollup_words, a_run_gives_its_words_back_and_refuses_what_no_bucket_has)
 {
-    struct rollup_measure least = {MEASURE_MIN, false, VALUE_BOOL, 1};
+    struct rollup_measure least = {MEASURE_MIN, false, VALUE_BOOL, 1, 0};
     const struct rollup_definition d = {.width = 10, .measures = &least, .measure_count = 1};
     struct buf run = {0};
     int64_t before = INT64_MIN;

@@ -26,13 +26,15 @@ void step_walk_end(struct step_walk *w)
     *w = (struct step_walk){0};
 }
 
-const struct table *step_walk_lost_floor(const struct catalog *before, const struct catalog *after)
+const struct table *step_walk_lost_floor(const struct catalog *before, const struct catalog *after,
+                                         size_t *place)
 {
     struct table_range changed = catalog_changed_tables(before, after);
-    for (size_t i = changed.first; i < changed.end; i++) {
+    for (size_t i = *place > changed.first ? *place : changed.first; i < changed.end; i++) {
         const struct table *t = catalog_table(before, i);
         const struct table *n = t->time_floor == INT64_MIN ? NULL : catalog_version(after, t);
         if (n != NULL && n->time_floor < t->time_floor) {
+            *place = i + 1;
             return t;
         }
     }
@@ -119,7 +121,9 @@ static enum err_code define(struct step_walk *w, struct bytes body, struct err *
         follow_names(w, removed);
     }
     w->has_definitions = true;
-    w->lost_floor_count += step_walk_lost_floor(before, w->catalog) != NULL ? 1 : 0;
+    for (size_t place = 0; step_walk_lost_floor(before, w->catalog, &place) != NULL;) {
+        w->lost_floor_count++;
+    }
     catalog_unref(before);
     return code;
 }

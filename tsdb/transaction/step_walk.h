@@ -39,8 +39,9 @@ MUST_CHECK enum err_code step_walk_next(struct step_walk *w, struct cursor *step
 MUST_CHECK enum err_code step_walk_admit(const struct step_walk *w, const struct table *t,
                                          struct err *e);
 
-/* The table of 'before' whose retention cutoff 'after' has cleared
+/* The next table of 'before', from *place on, whose retention cutoff 'after' has cleared
  * (alteration.h). NULL: there is none. */
-const struct table *step_walk_lost_floor(const struct catalog *before, const struct catalog *after);
+const struct table *step_walk_lost_floor(const struct catalog *before, const struct catalog *after,
+                                         size_t *place);
 
 #endif

@@ -113,6 +113,12 @@ struct sql_result sql_bind_view(struct sql_binder *b, const struct table *view, 
 {
     struct sql_parser p;
     struct sql_result result = {0};
+    if (table_is_history(view)) {
+        sql_fail_at(b->context, position, SQLSTATE_WRONG_OBJECT_TYPE,
+                    "\"%s\" is a level of history, which is read through its table", view->name);
+        sql_hint(b->context, "Aggregate the table, and group by time_bucket().");
+        return (struct sql_result){.plan = sql_one_row(b)};
+    }
     sql_parser_init(&p, b->arena, bytes_str(view->declared.query));
     p.keeps_with_order = true;
     const struct sql_select *select = sql_parse_select(&p);

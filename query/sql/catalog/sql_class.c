@@ -24,8 +24,18 @@ static bool is_local(const struct sql_context *c, const struct table *t)
     return strcmp(t->database, c->settings->database) == 0 || table_is_temporary(t);
 }
 
+const struct table *sql_history_table(const struct sql_context *c, const struct table *t)
+{
+    const struct table *source =
+        table_is_history(t) ? catalog_table_of_id(c->catalog, t->declared.rollup.source_id) : NULL;
+    return source != NULL ? source : t;
+}
+
 bool sql_class_may_see(const struct sql_context *c, const struct table *t)
 {
+    if (table_is_history(t) && !t->declared.is_filling) {
+        t = sql_history_table(c, t);
+    }
     const struct declarations *d = &t->declared;
     if (d->is_filling || sql_may_see(c->settings, t->database, t->name)) {
         return !d->is_filling;
@@ -68,7 +78,7 @@ bool sql_class_next_defined(struct sql_context *c, size_t *position, struct sql_
 {
     while (*position < stored_count(c) && sql_continue(c)) {
         const struct table *t = catalog_table(c->catalog, (*position)++);
-        if (is_local(c, t) && sql_class_may_see(c, t)) {
+        if (is_local(c, t) && !table_is_history(t) && sql_class_may_see(c, t)) {
             *out = sql_class_of_table(c, t);
             return true;
         }

@@ -43,6 +43,8 @@ bool sql_class_next_constraint(struct sql_context *c, size_t *position, struct s
 /* Whether the user may see the relation. A right on a table also makes the sequences that it owns
  * visible. */
 bool sql_class_may_see(const struct sql_context *c, const struct table *t);
+/* Returns the table of a level of history, whose rights hold for the level; otherwise 't'. */
+const struct table *sql_history_table(const struct sql_context *c, const struct table *t);
 struct sql_class sql_class_of_table(const struct sql_context *c, const struct table *t);
 /* Finds a relation by OID. A table of another database is found too, with the database's name as
  * its schema. */

@@ -13,7 +13,7 @@ static bool is_due(const struct sql_context *c)
     size_t count = c->catalog != NULL && sql_is_pg_dump(c) ? catalog_table_count(c->catalog) : 0;
     for (size_t i = 0; i < count; i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, c->settings->database) == 0 && !t->declared.is_filling &&
+        if (strcmp(t->database, c->settings->database) == 0 && !table_is_unlisted(t) &&
             !sql_class_may_see(c, t)) {
             return true;
         }

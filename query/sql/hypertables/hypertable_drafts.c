@@ -377,7 +377,8 @@ static void leave_replacing(struct table_draft *d)
     notify_of_types(d);
     restore_timestamps(d);
     declare_key(d);
-    if (t->retention_ms > 0 && home != NULL && t->retention_ms == home->retention_ms) {
+    if (t->retention_ms > 0 && home != NULL && t->retention_ms == home->retention_ms &&
+        !table_has_history(t)) {
         t->retention_ms = 0;
         sql_notify(d->x,
                    "the rows of \"%.63s\" no longer expire, because a hypertable does not inherit "

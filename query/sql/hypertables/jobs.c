@@ -106,7 +106,7 @@ static bool next_job(struct sql_row *r, size_t *position, struct job *out)
         enum job_kind kind = (*position)++ % 2 == 0 ? JOB_RETENTION : JOB_REFRESH;
         bool exists =
             kind == JOB_RETENTION ? t->retention_ms > 0 : t->declared.rollup.start_offset.is_set;
-        if (exists && is_visible(c, t)) {
+        if (exists && !table_is_history(t) && is_visible(c, t)) {
             *out = job_of(r->arena, kind, t);
             return true;
         }

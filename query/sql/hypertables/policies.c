@@ -254,7 +254,8 @@ static void drop_times(struct sql_execution *x, const struct table *t,
                        const struct table_call *call)
 {
     int64_t last = call->last;
-    if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL) {
+    if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL && !table_has_history(t) &&
+        !table_is_history(t)) {
         if (delete_times(x, t, call->first, last)) {
             sql_notify(x, "drop_chunks() deletes %s",
                        table_is_rollup(t)

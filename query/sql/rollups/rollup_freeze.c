@@ -7,6 +7,7 @@
  * the delete are steps of one transaction, and its commit checks again that the buckets are
  * clean. */
 #include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/rollups/rollups.h"
 #include "sql/tables/sql_dependents.h"
@@ -44,10 +45,17 @@ static void find_readers(struct freeze *f)
 {
     const struct table *view = NULL;
     size_t place = 0;
-    while ((view = sql_next_dependent(f->x->context->catalog, table_relation_id(f->input), NULL,
-                                      &place)) != NULL) {
-        if (table_is_rollup(view) && rollup_source_of(f->x->context->catalog, view) == f->input &&
-            sql_need_rights(f->x->context, ACCESS_DEFINE, view->database, view->name)) {
+    while ((view = sql_next_view_of(f->x->context->catalog, f->source, &place)) != NULL) {
+        if (view->declared.rollup.history.is_partial && f->input == f->source) {
+            sql_fail(f->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                     "drop_chunks() would lose values, because \"%s\" has too many columns for its "
+                     "history",
+                     f->source->name);
+            sql_hint(f->x->context, "Leave some out with ALTER TABLE ... KEEP ... EXCEPT.");
+        }
+        if (rollup_source_of(f->x->context->catalog, view) == f->input &&
+            sql_need_rights(f->x->context, ACCESS_DEFINE, view->database,
+                            sql_history_table(f->x->context, view)->name)) {
             struct reader *r = sql_new(f->x->arena, 1, sizeof *r);
             r->buckets = sql_view_buckets(f->x->arena, view);
             sql_list_add(f->x->arena, &f->readers, r);

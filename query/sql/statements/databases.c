@@ -11,6 +11,7 @@
 #include "sql/session/database_settings.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/definitions.h"
+#include "sql/statements/keep_clause.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/quota.h"
@@ -33,6 +34,7 @@ struct database_change {
     const char *ignored; /* the name of a clause that was accepted but has no effect, or NULL */
     const char *owner;   /* NULL without an OWNER clause */
     const char *locale[LOCALE_OPTION_COUNT]; /* each may be NULL */
+    const struct keep_clause *keep;          /* may be NULL */
     bool has_assignment;
     struct sql_assignment assignment;
 };
@@ -162,6 +164,14 @@ static void *parse_alter(struct sql_parser *p)
     }
     if (sql_accept(p, "policy")) {
         d->policy = sql_parse_label(p);
+        return d;
+    }
+    if (sql_accept(p, "keep")) {
+        d->keep = keep_clause_parse(p, false);
+        return d;
+    }
+    if (sql_accept(p, "drop history") || sql_accept(p, "drop all history")) {
+        d->keep = sql_new(p->arena, 1, sizeof *d->keep);
         return d;
     }
     if (sql_accept(p, "reset")) {
@@ -456,6 +466,10 @@ static void name_unlimited_tables(struct sql_execution *x, const struct database
 static void run_alter(struct sql_execution *x)
 {
     const struct database_change *d = x->tree;
+    if (d->keep != NULL) {
+        keep_alter_database(x, d->name, d->keep);
+        return;
+    }
     if (d->has_assignment) {
         sql_set_database_setting(x, d->name, d->assignment);
         return;

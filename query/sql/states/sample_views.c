@@ -28,7 +28,7 @@ static void find_words(struct sample_view *s, uint32_t column_id)
     for (enum measure_function f = 0; f <= MEASURE_LAST; f++) {
         struct sample_measure *m = &s->measures[f];
         for (int nulls = 0; nulls <= (f >= MEASURE_FIRST) && !m->exists; nulls++) {
-            const struct rollup_measure wanted = {f, nulls != 0, VALUE_DOUBLE, column_id};
+            const struct rollup_measure wanted = {f, nulls != 0, VALUE_DOUBLE, column_id, 0};
             m->exists = rollup_find_word(&s->view->declared.rollup, &wanted) != 0;
             m->with_nulls = wanted.with_nulls;
         }

@@ -326,7 +326,7 @@ static struct sql_list views_of(const struct sql_program *p, const struct table 
          i++) {
         struct table *view = catalog_list_at(catalog, CATALOG_ROLLUPS, i);
         const struct rollup_definition *d = &view->declared.rollup;
-        if (d->source_id == t->id && d->parent_id == 0 && !view->declared.is_filling) {
+        if (d->source_id == t->id && d->parent_id == 0 && !table_is_unlisted(view)) {
             sql_list_add(p->arena, &views, view);
             matters |= rollup_has_states(d);
         }

@@ -2,6 +2,7 @@
 /* ALTER TABLE and ALTER VIEW. As in PostgreSQL, the actions run in passes: those that drop come first, one after
  * the other. The rest changes one draft, so the rows are rewritten at most once. */
 #include "sql/hypertables/hypertables.h"
+#include "sql/tables/alter_history.h"
 
 void notify_of_owner(struct sql_execution *x)
 {
@@ -289,7 +290,8 @@ static void run_alter_table(struct sql_execution *x)
     struct alter_table alter = *(const struct alter_table *)x->tree;
     sql_execution_newest_catalog(x, false);
     struct sql_named named = sql_named_find(x, alter.name, SQL_RELATION_ANY, alter.if_exists);
-    if (!alter_plain_table(x, &named, &alter) && named.table != NULL) {
+    if (!alter_history_run(x, named, &alter) && !alter_plain_table(x, &named, &alter) &&
+        named.table != NULL) {
         run_alter_actions(x, named, alter.actions);
     }
 }
@@ -307,7 +309,7 @@ static void run_alter_view(struct sql_execution *x)
             sql_hint(x->context, "ALTER VIEW renames. Use CREATE OR REPLACE VIEW for the rest.");
         }
     }
-    if (named.table != NULL) {
+    if (named.table != NULL && !alter_history_run(x, named, alter)) {
         run_alter_actions(x, named, alter->actions);
     }
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The syntax of ALTER TABLE. */
 #include "sql/core/sql_hints.h"
+#include "sql/tables/alter_history.h"
 #include "sql/tables/sql_dependents.h"
 #include "sql/tables/table_syntax.h"
 
@@ -220,6 +221,9 @@ void *parse_alter_table(struct sql_parser *p)
     t->if_exists = sql_accept(p, "if exists");
     sql_accept(p, "only");
     t->name = sql_parse_table_name(p);
+    if (alter_history_parse(p, t)) {
+        return t;
+    }
     do {
         struct table_action *a = sql_new(p->arena, 1, sizeof *a);
         parse_action(p, a);

@@ -40,7 +40,7 @@ const char *sql_authority_of(const struct sql_context *c, const struct table *t)
     return owner != NULL &&
                    (sql_rights_on(c->settings, t->database, owner->name) & ACCESS_DEFINE) != 0
                ? owner->name
-               : t->name;
+               : sql_history_table(c, t)->name;
 }
 
 /* --- finding --- */

@@ -185,10 +185,13 @@ struct table_action {
     struct hypertable_options hypertable;
 };
 
+struct alter_history;
+
 struct alter_table {
     struct sql_table_name name;
     bool if_exists;
     struct sql_list actions;
+    const struct alter_history *history; /* see alter_history.h; may be NULL */
 };
 
 /* --- parse_clauses.c --- */

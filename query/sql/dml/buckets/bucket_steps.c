@@ -2,6 +2,7 @@
 /* The steps that change buckets, and the target through which exported buckets are loaded. */
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
+#include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/rollup/rollup_export.h"
@@ -34,7 +35,7 @@ static bool add_step(struct sql_transaction *t, struct sql_context *c,
 bool sql_transaction_change_buckets(struct sql_transaction *t, struct sql_context *c,
                                     const struct table *view, struct buf *body)
 {
-    return add_step(t, c, view, body);
+    return add_step(t, c, sql_history_table(c, view), body);
 }
 
 bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context *c,
@@ -75,7 +76,8 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
     static const struct stored_index hidden = {0};
     static const struct sql_column column = {SQL_BUCKETS_COLUMN, SQL_BYTEA, -1};
     *out = (struct sql_targets){view, 1, &hidden, &column};
-    return sql_need_rights(a->context, ACCESS_DEFINE, view->database, view->name);
+    return sql_need_rights(a->context, ACCESS_DEFINE, view->database,
+                           sql_history_table(a->context, view)->name);
 }
 
 /* One record is enough, because all records of an export have the same frozen boundary. A malformed

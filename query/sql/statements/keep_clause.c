@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Parses and prints the clause KEEP, and applies it to a database. */
+#include "sql/statements/keep_clause.h"
+
+#include "proto/cluster_version.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire.h"
+#include "sql/core/sql_strings.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/parser/sql_print.h"
+#include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/history.h"
+
+enum { GRACE_MS = 86400000 };
+
+static void refuse(struct sql_parser *p, uint32_t position, const char *reason)
+{
+    sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", reason);
+}
+
+static uint64_t parse_period(struct sql_parser *p)
+{
+    uint32_t position = p->token.position;
+    const char *warning = p->warning;
+    uint64_t ms = sql_parse_period(p);
+    if (p->warning != warning) {
+        p->warning = warning;
+        refuse(p, position, "the unit M is ambiguous: write mon for months, or m for minutes");
+    } else if (ms == 0) {
+        refuse(p, position, "a period of KEEP cannot be 0: write FOREVER to keep all data");
+    }
+    return ms;
+}
+
+static uint64_t parse_span(struct sql_parser *p)
+{
+    if (sql_accept(p, "forever")) {
+        return 0;
+    }
+    sql_expect(p, "for");
+    return parse_period(p);
+}
+
+static void parse_level(struct sql_parser *p, struct keep_clause *k)
+{
+    uint32_t position = p->token.position;
+    if (k->policy.level_count == ROLLUP_LEVELS_MAX) {
+        sql_fail_at(p->arena->context, position, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
+                    "history may have at most %d levels", ROLLUP_LEVELS_MAX);
+        return;
+    }
+    size_t i = k->policy.level_count++;
+    struct history_period *level = &k->policy.levels[i];
+    level->width_ms = parse_period(p);
+    level->retention_ms = parse_span(p);
+    struct err e;
+    if (history_policy_check(&k->policy, &e) != ERR_OK ||
+        table_check_retention(k->rows_ms, &e) != ERR_OK) {
+        refuse(p, position, e.text);
+    } else if (history_policy_retention(&k->policy, i, k->rows_ms) != level->retention_ms) {
+        refuse(p, position,
+               "a level of history must be kept at least as long as the rows and the levels before "
+               "it");
+    }
+}
+
+const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
+{
+    struct sql_context *c = p->arena->context;
+    struct keep_clause *k = sql_new(p->arena, 1, sizeof *k);
+    sql_expect(p, "rows");
+    k->rows_ms = parse_span(p);
+    while (!sql_failed(c) && sql_accept(p, ",")) {
+        parse_level(p, k);
+    }
+    if (k->policy.level_count == 0) {
+        refuse(p, p->token.position,
+               "KEEP needs a level of history, as in KEEP ROWS FOR 30d, 1h FOR 5y. Without "
+               "history, use SET RETENTIONS");
+    } else if (!of_table && sql_at(p, "except")) {
+        refuse(p, p->token.position, "EXCEPT names columns of one table: use ALTER TABLE ... KEEP");
+    } else if (sql_accept(p, "except")) {
+        k->excepted = sql_parse_names(p);
+    }
+    return k;
+}
+
+bool keep_is_available(struct sql_context *c)
+{
+    struct err e;
+    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_5) {
+        return true;
+    }
+    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "KEEP");
+    return sql_fail_with(c, &e);
+}
+
+uint64_t keep_start_ms(const struct sql_context *c)
+{
+    return sql_now_ms(c) + GRACE_MS;
+}
+
+void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k)
+{
+    if (k->rows_ms > 0) {
+        struct buf period = {0};
+        history_print_period(k->rows_ms, &period);
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "rows older than %s begin to expire in a day, once their history is "
+                           "stored. Load old rows before then",
+                           sql_keep_buf(x->arena, &period));
+    }
+}
+
+void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms)
+{
+    if (retention_ms > 0) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the rows of \"%.63s\" still expire, and now leave no history. ALTER "
+                           "TABLE ... SET RETENTIONS 0 keeps them",
+                           name);
+    }
+}
+
+/* Returns what a user must know about a table whose database gets KEEP, or NULL. */
+static const char *remark_on(const struct table *t, const struct keep_clause *k)
+{
+    if (table_has_row_ids(t) || t->declared.is_filling) {
+        return NULL;
+    }
+    if (!table_can_have_history(t)) {
+        return "gets no history, because its time is no timestamp";
+    }
+    if (t->declared.history.is_own) {
+        return "stays as it is, because it has its own KEEP or DROP HISTORY";
+    }
+    if (history_column_count(t) > HISTORY_COLUMNS_MAX) {
+        return "has too many columns for history, so its rows do not expire: leave some out with "
+               "ALTER TABLE ... KEEP ... EXCEPT";
+    }
+    return !table_has_history(t) && k->rows_ms > 0 && t->retention_ms > k->rows_ms
+               ? "had a longer retention, which KEEP replaces"
+               : NULL;
+}
+
+void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k)
+{
+    const struct catalog *before = sql_execution_newest_catalog(x, false);
+    if (before == NULL || !keep_is_available(x->context) || !sql_need_database(x, name)) {
+        return;
+    }
+    const struct database *d = catalog_find_database(before, bytes_str(name));
+    bool drops = k->policy.level_count == 0;
+    struct buf policy = {0};
+    struct buf body = {0};
+    history_policy_encode(&k->policy, &policy);
+    wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
+    wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
+    wire_put_uint(&body, PB_KEEP_HISTORY_RETENTION_MS, k->rows_ms);
+    wire_put_uint(&body, PB_KEEP_HISTORY_START_MS, drops ? 0 : keep_start_ms(x->context));
+    buf_deinit(&policy);
+    if (!sql_define(x, COMMAND_KEEP_HISTORY, &body, drops, ERR_OK)) {
+        return;
+    }
+    if (drops) {
+        keep_tell_of_drop(x, name, d != NULL ? d->retention_ms : 0);
+        return;
+    }
+    if (d == NULL || d->retention_ms != k->rows_ms ||
+        !history_policy_has_same_levels(&d->history, &k->policy)) {
+        keep_tell_of_start(x, k);
+    }
+    struct table_range range = catalog_tables_of(before, bytes_str(name));
+    for (size_t i = range.first; i < range.end; i++) {
+        const struct table *t = catalog_table(before, i);
+        if (remark_on(t, k) != NULL) {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "table \"%.63s\" %s",
+                               t->name, remark_on(t, k));
+        }
+    }
+}
+
+bool keep_print_table(const struct table *t, bool is_qualified, struct buf *out)
+{
+    if (!table_has_history(t) && !t->declared.history.is_own) {
+        return false;
+    }
+    buf_printf(out, "ALTER TABLE %s", is_qualified ? "public." : "");
+    sql_quote_name(bytes_str(t->name), out);
+    if (!table_has_history(t)) {
+        buf_printf(out, " DROP ALL HISTORY");
+        return true;
+    }
+    buf_put_u8(out, ' ');
+    history_policy_print(&t->declared.history, t->retention_ms, out);
+    size_t count = 0;
+    for (size_t i = 1; i < t->column_count; i++) {
+        if (t->columns[i].declared.lacks_history) {
+            buf_printf(out, "%s", count++ == 0 ? " EXCEPT (" : ", ");
+            sql_quote_name(bytes_str(t->columns[i].name), out);
+        }
+    }
+    buf_printf(out, "%s", count > 0 ? ")" : "");
+    return true;
+}

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The clause KEEP of ALTER TABLE and ALTER DATABASE (tsdb/catalog/history.h).
+ *
+ *   KEEP ROWS span, width span [, ...] [EXCEPT (column [, ...])]        span: FOR period | FOREVER */
+#ifndef TIDEMARK_SQL_STATEMENTS_KEEP_CLAUSE_H
+#define TIDEMARK_SQL_STATEMENTS_KEEP_CLAUSE_H
+
+#include "sql/statements/definitions.h"
+
+/* All zero for DROP HISTORY. */
+struct keep_clause {
+    uint64_t rows_ms; /* 0: for ever */
+    struct history_policy policy;
+    struct sql_list excepted; /* names of columns */
+};
+
+/* Parses what follows the word KEEP. */
+const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table);
+/* Fails below cluster version 5. */
+bool keep_is_available(struct sql_context *c);
+/* The retention start that a changed KEEP sets, which is a day ahead. */
+uint64_t keep_start_ms(const struct sql_context *c);
+void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k);
+/* Says that the rows of the table or database 'name' still expire after DROP HISTORY. */
+void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms);
+void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k);
+/* Appends the ALTER TABLE statement that gives a table its history, without a semicolon. Returns
+ * false if the table needs none. */
+bool keep_print_table(const struct table *t, bool is_qualified, struct buf *out);
+
+#endif

@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Changes the history policy of a table. The catalog derives the levels from it. */
+#include "sql/tables/alter_history.h"
+
+#include "proto/cluster_version.h"
+#include "sql/statements/keep_clause.h"
+#include "tsdb/catalog/history.h"
+
+struct alter_history {
+    const struct keep_clause *keep; /* NULL: it is no KEEP */
+};
+
+bool alter_history_parse(struct sql_parser *p, struct alter_table *alter)
+{
+    struct alter_history *h = sql_new(p->arena, 1, sizeof *h);
+    if (sql_accept(p, "keep")) {
+        h->keep = keep_clause_parse(p, true);
+    } else if (!sql_accept(p, "drop all history")) {
+        alter->history = sql_at(p, "drop history") ? h : NULL;
+        return false;
+    }
+    alter->history = h;
+    return true;
+}
+
+static void check_excepted(struct sql_context *c, const struct table *t, struct sql_list names)
+{
+    for (uint32_t i = 0; i < names.count && !sql_failed(c); i++) {
+        struct stored_index index;
+        if (need_column(c, t, sql_name_at(names, i), &index) &&
+            (index.in_storage == 0 || table_field(t, index).is_tag)) {
+            sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
+                     "EXCEPT cannot name \"%s\", because history always has the time and the tags",
+                     sql_name_at(names, i));
+        }
+    }
+}
+
+/* Returns whether a column has changed. */
+static bool set_excepted(struct table *t, struct sql_list names)
+{
+    bool has_changed = false;
+    for (size_t i = 1; i < t->column_count; i++) {
+        bool lacks = sql_names_have(names, t->columns[i].name);
+        has_changed |= lacks != t->columns[i].declared.lacks_history;
+        t->columns[i].declared.lacks_history = lacks;
+    }
+    return has_changed;
+}
+
+static void tell_of_columns(const struct table_draft *d)
+{
+    for (size_t i = 1; table_has_history(d->before) && i < d->table->column_count; i++) {
+        const struct column *c = &d->table->columns[i];
+        if (c->declared.lacks_history != d->before->columns[i].declared.lacks_history) {
+            sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
+                               "the history of column \"%.63s\" %s", c->name,
+                               c->declared.lacks_history ? "is removed"
+                                                         : "begins with the rows that exist now");
+        }
+    }
+    if (history_column_count(d->table) > HISTORY_COLUMNS_MAX) {
+        sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
+                           "history holds %d columns, and \"%.63s\" has %zu, so its rows do not "
+                           "expire: leave some out with EXCEPT",
+                           HISTORY_COLUMNS_MAX, d->table->name, history_column_count(d->table));
+    }
+}
+
+/* A repeated statement does not postpone expiry again. */
+static void run_keep(struct table_draft *d, const struct keep_clause *k)
+{
+    struct sql_context *c = d->x->context;
+    struct table *t = d->table;
+    check_excepted(c, d->before, k->excepted);
+    bool has_changed = set_excepted(t, k->excepted) || t->retention_ms != k->rows_ms ||
+                       !history_policy_has_same_levels(&t->declared.history, &k->policy);
+    t->declared.history = k->policy;
+    t->declared.history.is_own = true;
+    t->retention_ms = k->rows_ms;
+    if (has_changed && t->retention_start_ms < keep_start_ms(c)) {
+        t->retention_start_ms = keep_start_ms(c);
+    }
+    if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) != NULL && has_changed) {
+        keep_tell_of_start(d->x, k);
+        tell_of_columns(d);
+    }
+}
+
+static void run_drop(struct table_draft *d)
+{
+    (void)set_excepted(d->table, (struct sql_list){0});
+    d->table->declared.history = (struct history_policy){.is_own = true};
+    if (table_draft_put(d) != NULL && table_has_history(d->before)) {
+        keep_tell_of_drop(d->x, d->table->name, d->table->retention_ms);
+    }
+}
+
+/* Decides what DROP HISTORY means. */
+static bool drops_column(struct sql_context *c, const struct table *t, struct sql_list actions)
+{
+    struct stored_index index;
+    bool has_column = find_column(t, "history", &index);
+    if (actions.count == 1 && has_column && table_has_history(t)) {
+        sql_fail(c, SQLSTATE_AMBIGUOUS_COLUMN, "\"%s\" has both history and a column of that name",
+                 t->name);
+        sql_hint(c, "Write DROP ALL HISTORY or DROP COLUMN history.");
+        return false;
+    }
+    return actions.count > 1 || has_column || !table_can_have_history(t) ||
+           catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5;
+}
+
+bool alter_history_run(struct sql_execution *x, struct sql_named named,
+                       const struct alter_table *alter)
+{
+    struct sql_context *c = x->context;
+    const struct alter_history *h = alter->history;
+    if (h == NULL || named.table == NULL ||
+        (alter->actions.count > 0 && drops_column(c, named.table, alter->actions))) {
+        return false;
+    }
+    if (!table_can_have_history(named.table) || named.index != NULL) {
+        sql_fail(
+            c, SQLSTATE_WRONG_OBJECT_TYPE,
+            "\"%s\" cannot keep history, which needs a time-series table whose time is a timestamp",
+            alter->name.name);
+    }
+    struct table_draft d;
+    if (!keep_is_available(c) || !table_draft_change(&d, x, named.table)) {
+        return true;
+    }
+    if (h->keep != NULL) {
+        run_keep(&d, h->keep);
+    } else {
+        run_drop(&d);
+    }
+    return true;
+}

@@ -1,0 +1,269 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the levels of history in a catalog in step with their tables and databases. */
+#include "tsdb/catalog/history.h"
+
+#include "base/check.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire_message.h"
+#include "tsdb/catalog/catalog_state.h"
+#include "tsdb/catalog/series.h"
+
+static struct table *find_named(const struct catalog *c, const char *database, const char *name)
+{
+    size_t place = 0;
+    return catalog_place_of_table(c, bytes_str(database), bytes_str(name), &place)
+               ? catalog_table(c, place)
+               : NULL;
+}
+
+static struct table *find_level(const struct catalog *c, const struct table *t, size_t level)
+{
+    char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    history_level_name(t->name, t->declared.history.levels[level].width_ms, name);
+    struct table *view = find_named(c, t->database, name);
+    return view != NULL && table_is_history(view) && view->declared.rollup.source_id == t->id
+               ? view
+               : NULL;
+}
+
+size_t history_levels_of(const struct catalog *c, const struct table *t,
+                         const struct table *out[ROLLUP_LEVELS_MAX])
+{
+    size_t count = 0;
+    for (size_t i = 0; i < t->declared.history.level_count; i++) {
+        out[count] = find_level(c, t, i);
+        count += out[count] != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+/* --- following a table --- */
+
+static void remove_table(struct catalog *c, const struct table *t)
+{
+    size_t place = 0;
+    bool exists = catalog_place_of_table(c, bytes_str(t->database), bytes_str(t->name), &place);
+    CHECK(exists);
+    catalog_remove_table(c, place);
+}
+
+/* Takes over the reference to the unfinished table 't'. */
+static enum err_code insert_table(struct catalog *c, struct table *t, struct err *e)
+{
+    enum err_code code = table_finish(t, e);
+    if (code == ERR_OK && find_named(c, t->database, t->name) != NULL) {
+        code =
+            err_set(e, ERR_INVALID,
+                    "a level of history needs the name \"%.100s\": rename the relation that has it",
+                    t->name);
+    }
+    if (code == ERR_OK) {
+        code = catalog_check_totals(c, t, e);
+    }
+    if (code != ERR_OK) {
+        table_unref(t);
+        return code;
+    }
+    catalog_insert_table(c, t);
+    return ERR_OK;
+}
+
+/* A longer retention clears the cutoff (alteration.h). */
+static int64_t floor_after(const struct table *t, uint64_t retention_ms)
+{
+    return retention_ms == 0 || retention_ms > t->retention_ms ? INT64_MIN : t->time_floor;
+}
+
+static void take_buckets(struct table *view, const struct table *old)
+{
+    view->id = old->id;
+    view->version = old->version + 1;
+    view->index_created = old->index_created;
+    view->time_floor = floor_after(old, view->retention_ms);
+    view->series = series_set_ref(old->series);
+    view->declared.origin_id = old->declared.origin_id;
+    view->declared.closed_index = old->declared.closed_index;
+    view->declared.closed_lease = old->declared.closed_lease;
+}
+
+/* 'old' lists the former levels, and ends with NULL. */
+static enum err_code insert_levels(struct catalog *c, const struct table *t,
+                                   struct table *const *old, struct err *e)
+{
+    const struct table *model = *old;
+    uint64_t parent_id = 0;
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < t->declared.history.level_count && code == ERR_OK; i++) {
+        struct table *view = history_level_new(t, i, model);
+        if (*old != NULL && (*old)->declared.rollup.width == view->declared.rollup.width) {
+            take_buckets(view, *old++);
+        } else {
+            view->id = c->table_id_next++;
+        }
+        view->declared.rollup.parent_id = parent_id;
+        parent_id = view->id;
+        code = insert_table(c, view, e);
+    }
+    return code;
+}
+
+static enum err_code replace_levels(struct catalog *c, const struct table *removed,
+                                    const struct table *added, struct err *e)
+{
+    struct table *old[ROLLUP_LEVELS_MAX + 1] = {NULL};
+    size_t count = 0;
+    for (size_t i = 0; removed != NULL && i < removed->declared.history.level_count; i++) {
+        struct table *view = find_level(c, removed, i);
+        if (view != NULL) {
+            old[count++] = table_ref(view);
+            remove_table(c, view);
+        }
+    }
+    enum err_code code = added != NULL ? insert_levels(c, added, old, e) : ERR_OK;
+    for (size_t i = 0; i < count; i++) {
+        table_unref(old[i]);
+    }
+    return code;
+}
+
+static bool follows_database(const struct table *t)
+{
+    return table_can_have_history(t) && !t->declared.history.is_own && !t->declared.is_filling;
+}
+
+/* Gives *t the policy of its database. A replacing table got its retention when it was created,
+ * but a hypertable takes that of its database only under KEEP. */
+static enum err_code inherit(struct catalog *c, const struct table **t, struct err *e)
+{
+    const struct database *d = catalog_find_database(c, bytes_str((*t)->database));
+    if (d == NULL || d->history.level_count == 0 || !follows_database(*t) ||
+        table_has_history(*t)) {
+        return ERR_OK;
+    }
+    struct table *heir = table_copy(*t);
+    heir->declared.history = d->history;
+    if (heir->declared.kind == TABLE_HYPERTABLE && heir->retention_ms == 0) {
+        heir->retention_ms = d->retention_ms;
+    }
+    if (heir->retention_start_ms == 0) {
+        heir->retention_start_ms = d->history_start_ms;
+    }
+    remove_table(c, *t);
+    *t = heir;
+    return insert_table(c, heir, e);
+}
+
+/* Only a rewrite names a level: it closes the level, and then replaces it by a successor. */
+static enum err_code check_level_change(const struct table *removed, const struct table *added,
+                                        struct err *e)
+{
+    if (removed != NULL && added != NULL && table_is_history(removed) && table_is_history(added) &&
+        (added->id != removed->id || added->version == removed->version)) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_INVALID,
+                   "a level of history follows its table: change it with ALTER TABLE ... KEEP or "
+                   "DROP HISTORY");
+}
+
+enum err_code history_follow(struct catalog *c, const struct table *removed,
+                             const struct table *added, struct err *e)
+{
+    const struct table *named = removed != NULL ? removed : added;
+    if (named == NULL || named->declared.is_filling) {
+        return ERR_OK;
+    }
+    if (table_is_history(named) || (added != NULL && table_is_history(added))) {
+        return check_level_change(removed, added, e);
+    }
+    enum err_code code = ERR_OK;
+    if (removed != NULL && added != NULL && table_has_history(removed)) {
+        code = history_policy_check_change(&removed->declared.history, &added->declared.history,
+                                           added->name, e);
+        if (added->id != removed->id || added->version == removed->version) {
+            return code;
+        }
+    } else if (added != NULL) {
+        code = inherit(c, &added, e);
+    }
+    return code == ERR_OK ? replace_levels(c, removed, added, e) : code;
+}
+
+/* --- the policy of a database --- */
+
+static enum err_code impose(struct catalog *c, const struct table *t, const struct database *d,
+                            uint64_t start_ms, struct err *e)
+{
+    uint64_t retention_ms = d->history.level_count > 0 ? d->retention_ms : t->retention_ms;
+    if (!follows_database(t) ||
+        (retention_ms == t->retention_ms &&
+         history_policy_has_same_levels(&t->declared.history, &d->history))) {
+        return ERR_OK;
+    }
+    if (table_need_open(t, e) != ERR_OK) {
+        return ERR_FULL;
+    }
+    struct table *n = table_next_version(t);
+    n->declared.history = d->history;
+    n->retention_ms = retention_ms;
+    n->retention_start_ms = start_ms > t->retention_start_ms ? start_ms : t->retention_start_ms;
+    n->time_floor = floor_after(t, retention_ms);
+    remove_table(c, t);
+    enum err_code code = insert_table(c, n, e);
+    return code == ERR_OK ? history_follow(c, t, n, e) : code;
+}
+
+struct request {
+    struct bytes database;
+    struct history_policy policy;
+    uint64_t retention_ms;
+    uint64_t start_ms;
+};
+
+static enum err_code read_request(struct bytes request, struct request *r, struct err *e)
+{
+    struct bytes policy = {0};
+    const struct wire_target fields[] = {
+        wire_to_bytes(PB_KEEP_HISTORY_DATABASE, &r->database),
+        wire_to_bytes(PB_KEEP_HISTORY_POLICY, &policy),
+        wire_to_uint(PB_KEEP_HISTORY_RETENTION_MS, &r->retention_ms),
+        wire_to_uint(PB_KEEP_HISTORY_START_MS, &r->start_ms),
+    };
+    bool is_read = WIRE_READ(request, fields);
+    struct cursor in = cursor_of(policy);
+    history_policy_decode(&in, &r->policy);
+    return is_read && cursor_done(&in) && !r->policy.is_own
+               ? table_check_retention(r->retention_ms, e)
+               : err_set(e, ERR_INVALID, "the request is malformed");
+}
+
+enum err_code history_change_database(const struct catalog *c, struct bytes request,
+                                      struct catalog **out, struct err *e)
+{
+    *out = NULL;
+    struct request r = {0};
+    size_t place = 0;
+    enum err_code code = read_request(request, &r, e);
+    if (code != ERR_OK || !catalog_place_of_database(c, r.database, &place)) {
+        return code != ERR_OK ? code : catalog_no_database(r.database, e);
+    }
+    struct catalog *n = catalog_copy(c);
+    struct database *d = &n->databases[place];
+    code = history_policy_check_change(&d->history, &r.policy, d->name, e);
+    d->history = r.policy;
+    d->history_start_ms = r.start_ms;
+    if (r.policy.level_count > 0) {
+        d->retention_ms = r.retention_ms;
+    }
+    struct table_range range = catalog_tables_of(c, r.database);
+    for (size_t i = range.first; i < range.end && code == ERR_OK; i++) {
+        code = impose(n, catalog_table(c, i), d, r.start_ms, e);
+    }
+    if (code != ERR_OK) {
+        catalog_unref(n);
+        return code;
+    }
+    catalog_check_invariants(n);
+    *out = n;
+    return ERR_OK;
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The history of a table under KEEP (docs/internals/history.md).
+ *
+ * Each level of the table's policy is a materialized view that storage computes, and that is
+ * stacked on the next finer level. It has no query and no columns, and is read through its table.
+ * No command defines a level. The catalog derives it whenever the table changes, so the log entry
+ * that adds a table or a column adds its history too.
+ *
+ *   column                      measures
+ *   the time                    MIN, MAX
+ *   a number                    SUM, MIN, MAX, FIRST, LAST; also DROPS in the tables of metrics
+ *   a boolean or a timestamp    MIN, MAX, FIRST, LAST
+ *   a string                    COUNT, FIRST, LAST
+ *
+ * Any thread. */
+#ifndef TIDEMARK_TSDB_CATALOG_HISTORY_H
+#define TIDEMARK_TSDB_CATALOG_HISTORY_H
+
+#include "tsdb/catalog/catalog.h"
+
+enum { HISTORY_WORD_ID_FIRST = 2 }; /* follows the start and the row count of a bucket */
+
+/* Lists the levels of 't', finest first, and returns their number. */
+size_t history_levels_of(const struct catalog *c, const struct table *t,
+                         const struct table *out[ROLLUP_LEVELS_MAX]);
+
+/* --- history_level.c --- */
+
+/* Gives a name such as "air@1h". */
+void history_level_name(const char *table, uint64_t width_ms,
+                        char out[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]);
+/* Returns the number of columns that want history, without the time. */
+size_t history_column_count(const struct table *t);
+/* Makes level number 'level' of the finished table 't'. It keeps the measures of 'model' whose
+ * columns remain, and appends the others in declared order. 'model' is a level of the same table
+ * id, or NULL. The caller owns the result, gives it an id and a parent, and finishes it. */
+struct table *history_level_new(const struct table *t, size_t level, const struct table *model);
+
+/* --- for the files that implement catalog.h --- */
+
+/* Derives the levels in the unshared catalog 'c', in which 'added' has just replaced 'removed'.
+ * Either may be NULL. A new time-series table first takes the policy of its database. A rewrite
+ * brings its own levels. After an error, 'c' must be discarded. */
+MUST_CHECK enum err_code history_follow(struct catalog *c, const struct table *removed,
+                                        const struct table *added, struct err *e);
+/* Applies an encoded log.v1.KeepHistory to a database, and to its tables without their own policy. */
+MUST_CHECK enum err_code history_change_database(const struct catalog *c, struct bytes request,
+                                                 struct catalog **out, struct err *e);
+
+#endif

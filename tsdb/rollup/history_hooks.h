@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Updates the states and buckets of the levels of history (tsdb/catalog/history.h) when their table
+ * changes. Apply lane only. */
+#ifndef TIDEMARK_TSDB_ROLLUP_HISTORY_HOOKS_H
+#define TIDEMARK_TSDB_ROLLUP_HISTORY_HOOKS_H
+
+#include "tsdb/state/db.h"
+
+/* Call it after rollup_follow_catalog(), while the version before 'next' is still current. A level
+ * that has changed refuses the refreshes of its older definition, and computes its buckets again if
+ * it has gained a column that may have values. */
+void history_follow_catalog(const struct tsdb *db, struct version *next, uint64_t index);
+
+#endif
