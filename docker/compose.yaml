@@ -182,7 +182,7 @@ services:
     environment:
       TIDEMARK_ENDPOINTS: n1:7070,n2:7070,n3:7070
       BACKUP_TARGET: ${BACKUP_TARGET:-/var/lib/tidemark/current}
-      BACKUP_OPTIONS: ${BACKUP_OPTIONS:---timeout 10m}
+      BACKUP_OPTIONS: ${BACKUP_OPTIONS:---timeout 10m --keep 7}
       BACKUP_PAUSE: ${BACKUP_PAUSE:-24h}
       AWS_ACCESS_KEY_ID:
       AWS_SECRET_ACCESS_KEY:

@@ -2,6 +2,7 @@
 /* Encodes, decodes and validates the description file of a backup. */
 #include "proto/backup_description.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -9,6 +10,41 @@
 #include "base/text/ascii.h"
 
 enum { MAGIC = 0x4b424d54 /* "TMBK" */, HEADER_SIZE = 8, FILE_SIZE_BITS = 44 };
+
+static size_t trim(const char *text, size_t size, const char *characters)
+{
+    while (size > 0 && strchr(characters, text[size - 1]) != NULL) {
+        size--;
+    }
+    return size;
+}
+
+/* Returns the size of "DIR/" in DIR/earlier/backup-INDEX, or SIZE_MAX for any other place. */
+static size_t find_earlier(const char *place)
+{
+    static const char mark[] = BACKUP_EARLIER_DIR "/" BACKUP_EARLIER_PREFIX;
+    size_t size = trim(place, trim(place, strlen(place), "/"), "0123456789");
+    if (size < strlen(mark) || strstr(place, "://") != NULL) {
+        return SIZE_MAX;
+    }
+    size -= strlen(mark);
+    bool is_name = size == 0 || place[size - 1] == '/';
+    return is_name && strncmp(place + size, mark, strlen(mark)) == 0 ? size : SIZE_MAX;
+}
+
+bool backup_is_earlier(const char *place)
+{
+    return find_earlier(place) != SIZE_MAX;
+}
+
+enum err_code backup_files_dir(const char *place, char *dst, size_t size, struct err *e)
+{
+    int length = backup_is_earlier(place)
+                     ? snprintf(dst, size, "%.*s" BACKUP_FILES_DIR, (int)find_earlier(place), place)
+                     : snprintf(dst, size, "%s/" BACKUP_FILES_DIR, place);
+    return (size_t)length < size ? ERR_OK
+                                 : err_set(e, ERR_RANGE, "%s: the path is too long", place);
+}
 
 bool backup_file_name_is_valid(struct bytes name)
 {

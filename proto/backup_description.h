@@ -4,6 +4,7 @@
  *   DIR/description       magic u32 "TMBK" | crc32c u32 | tidemark.v1.BackupDescription
  *   DIR/tsdb/NAME         the files that it lists, as in a data directory
  *   DIR/tsdb/NAME.partial the beginning of a file that a later run completes
+ *   DIR/earlier/backup-INDEX/description an earlier backup (--keep), whose files are in DIR/tsdb too
  *
  * The crc covers the message. The description is replaced atomically after all its files are
  * durable, and the files of the previous one are removed only then. */
@@ -16,9 +17,15 @@
 
 #define BACKUP_DESCRIPTION_NAME "description"
 #define BACKUP_FILES_DIR "tsdb"
+#define BACKUP_EARLIER_DIR "earlier"
+#define BACKUP_EARLIER_PREFIX "backup-"
 
 enum { BACKUP_DESCRIPTION_SIZE_MAX = 64 * 1024 * 1024, BACKUP_FILE_NAME_SIZE_MAX = 63 };
 
+/* Whether 'place' has the form DIR/earlier/backup-INDEX. */
+bool backup_is_earlier(const char *place);
+/* Writes the directory with the files of the backup at 'place'. ERR_RANGE: it does not fit. */
+MUST_CHECK enum err_code backup_files_dir(const char *place, char *dst, size_t size, struct err *e);
 /* Whether a file of a backup may have this name. No such name leads out of its directory. */
 bool backup_file_name_is_valid(struct bytes name);
 /* Returns ERR_CORRUPT if the description has no checkpoint, or a file has an invalid name, size or

@@ -5,10 +5,10 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
+#include "cli/backup/backup_set.h"
 #include "io/content_hash.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
@@ -21,6 +21,7 @@ struct backup_store {
     char dir[IO_PATH_MAX];
     char files_dir[IO_PATH_MAX];
     struct file *lock;
+    bool keeps_previous;
     /* The directory's existing backup; owned; NULL: none. */
     Tidemark__V1__BackupDescription *previous;
     const Tidemark__V1__BackupDescription *next;
@@ -296,35 +297,30 @@ enum err_code backup_store_put(struct backup_store *s, uint64_t file, uint64_t o
 
 /* --- finishing --- */
 
-static int compare_names(const void *a, const void *b)
+void backup_store_keep_previous(struct backup_store *s)
 {
-    return strcmp(*(const char *const *)a, *(const char *const *)b);
+    s->keeps_previous = true;
+}
+
+/* A run without --keep must not cost a directory of several backups one of them. */
+static enum err_code keep_previous(struct backup_store *s, struct err *e)
+{
+    if (s->previous == NULL || s->previous->index == s->next->index) {
+        return ERR_OK;
+    }
+    struct backup_set all;
+    enum err_code code = backup_set_init(&all, s->io, s->dir, e);
+    bool keeps = s->keeps_previous || all.count > 1;
+    backup_set_deinit(&all);
+    return code == ERR_OK && keeps ? backup_set_add(s->io, s->dir, s->previous, e) : code;
 }
 
 static enum err_code remove_obsolete(struct backup_store *s, struct err *e)
 {
-    size_t kept_count = s->next->n_files;
-    const char **kept = mem_array(kept_count, sizeof *kept);
-    for (size_t i = 0; i < kept_count; i++) {
-        kept[i] = s->next->files[i]->name;
-    }
-    qsort(kept, kept_count, sizeof *kept, compare_names);
-    struct io_name *names = NULL;
-    size_t count = 0;
-    enum err_code code = io_list(s->io, s->files_dir, &names, &count, e);
-    for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        const char *name = names[i].name;
-        bool ours = is_part(name) || strncmp(name, "checkpoint-", strlen("checkpoint-")) == 0;
-        if (ours && bsearch(&name, kept, kept_count, sizeof *kept, compare_names) == NULL) {
-            char path[IO_PATH_MAX];
-            code = path_of(s, name, "", path, e);
-            if (code == ERR_OK) {
-                code = io_unlink(s->io, path, e);
-            }
-        }
-    }
-    mem_free(names);
-    mem_free(kept);
+    struct backup_set all;
+    enum err_code code = backup_set_init(&all, s->io, s->dir, e);
+    code = code == ERR_OK ? backup_set_trim(&all, 0, e) : code;
+    backup_set_deinit(&all);
     return code;
 }
 
@@ -372,6 +368,7 @@ enum err_code backup_store_finish(struct backup_store *s, struct err *e)
         }
     }
     enum err_code code = check_kept(s, e);
+    code = code == ERR_OK ? keep_previous(s, e) : code;
     if (code != ERR_OK) {
         return code;
     }
@@ -414,7 +411,7 @@ enum err_code backup_store_verify(struct io *io, const char *dir,
     struct file *f = NULL;
     uint64_t size = 0;
     struct hash128 hash = {0};
-    enum err_code code = io_join(files_dir, dir, BACKUP_FILES_DIR, e);
+    enum err_code code = backup_files_dir(dir, files_dir, sizeof files_dir, e);
     if (code == ERR_OK) {
         code = io_join(path, files_dir, file->name, e);
     }

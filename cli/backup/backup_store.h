@@ -20,6 +20,9 @@ struct backup_store;
 MUST_CHECK enum err_code backup_store_open(struct io *io, const char *dir,
                                            struct backup_store **out, struct err *e);
 void backup_store_close(struct backup_store *s); /* accepts NULL */
+/* Makes finish() keep the previous backup as an earlier one (backup_set.h). It does so anyway in a
+ * directory that has earlier ones. */
+void backup_store_keep_previous(struct backup_store *s);
 
 /* Appends the field 'have' of a BackupRequest for each complete or partial part. */
 MUST_CHECK enum err_code backup_store_list(struct backup_store *s, struct buf *request,

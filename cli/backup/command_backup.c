@@ -320,7 +320,11 @@ static enum err_code open_target(struct copy *c, const char *target, struct err 
 {
     struct cli *cli = c->progress.cli;
     if (!object_url_is(target)) {
-        return backup_store_open(io_posix(), target, &c->store, e);
+        enum err_code code = backup_store_open(io_posix(), target, &c->store, e);
+        if (code == ERR_OK && flag_is_set(cli->flags, "keep")) {
+            backup_store_keep_previous(c->store);
+        }
+        return code;
     }
     c->bucket = cli_store_open(cli);
     const struct backup_upload_options options = {.store = c->bucket,
@@ -413,9 +417,8 @@ static enum cli_exit check_usage(struct cli *cli)
     if (prunes(cli) && object_url_is(target) && !flag_is_set(cli->flags, "keep")) {
         return cli_usage(cli, "say with --keep N how many backups stay");
     }
-    if (!object_url_is(target) && flag_is_set(cli->flags, "keep") &&
-        flag_uint(cli->flags, "keep") > 1) {
-        cli_note(cli, "a directory holds only one backup; --keep keeps more only in a bucket");
+    if (backup_is_earlier(target)) {
+        return cli_usage(cli, "this names an earlier backup; name the directory that holds it");
     }
     return CLI_OK;
 }
@@ -481,7 +484,7 @@ static const struct flag_definition backup_flags[] = {
     {.name = "keep",
      .type = FLAG_UINT,
      .value_name = "N",
-     .help = "afterwards verify and keep the newest N backups of a bucket, and delete the others",
+     .help = "afterwards verify and keep the newest N backups, and delete the others",
      .min = 1,
      .max = 1000000},
     {.name = "archive",
@@ -511,7 +514,8 @@ static const struct cli_command commands[] = {
          "  The backup has every write that was acknowledged before the command began. An\n"
          "  interrupted backup resumes. A later run into the same DIR checks the files\n"
          "  that it keeps, copies the new and the corrupt ones, and replaces the old backup\n"
-         "  when the new one is complete.\n"
+         "  when the new one is complete. With --keep, and from then on, the old backup stays\n"
+         "  and shares its unchanged files. DIR then names the newest one.\n"
          "\n"
          "  A URL is s3://bucket/prefix. There each run adds a backup, which shares parts with\n"
          "  the previous one; 'tidemark backup prune' deletes old ones. The variables AWS_* or\n"

@@ -7,6 +7,7 @@
 #include "base/text/utc_text.h"
 #include "cli/backup/backup_commands.h"
 #include "cli/backup/backup_progress.h"
+#include "cli/backup/backup_set.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/cli_store.h"
 #include "cli/commands.h"
@@ -62,6 +63,24 @@ static enum err_code list_series(struct cli *cli, const struct backup_series *s,
     return code;
 }
 
+static enum err_code list_directory(struct cli *cli, const char *dir, struct err *e)
+{
+    struct backup_set all;
+    enum err_code code = backup_set_init(&all, io_posix(), dir, e);
+    if (code == ERR_OK) {
+        struct record_writer *w = begin_list(cli);
+        for (size_t i = 0; i < all.count; i++) {
+            if (all.items[i].description != NULL) {
+                list_backup(w, all.items[i].place, all.items[i].description);
+            }
+        }
+        record_close(w);
+        code = backup_set_check(&all, 0, e);
+    }
+    backup_set_deinit(&all);
+    return code;
+}
+
 static enum cli_exit run_list(struct cli *cli)
 {
     const char *place = cli_argument(cli, 0);
@@ -77,14 +96,7 @@ static enum cli_exit run_list(struct cli *cli)
         backup_series_deinit(&s);
         object_store_close(store);
     } else {
-        Tidemark__V1__BackupDescription *d = NULL;
-        code = backup_store_describe(io_posix(), place, &d, &e);
-        if (code == ERR_OK) {
-            struct record_writer *w = begin_list(cli);
-            list_backup(w, place, d);
-            record_close(w);
-        }
-        backup_description_free(d);
+        code = list_directory(cli, place, &e);
     }
     return code == ERR_OK ? cli_done(cli) : cli_fail(cli, &e);
 }
@@ -119,21 +131,56 @@ static enum err_code prune_series(struct pruning *p, const char *url, struct err
     return code;
 }
 
-/* A directory holds only one backup, so that backup is verified and kept. */
-static enum err_code verify_directory(struct pruning *p, const char *dir, struct err *e)
+/* Verifies the backups from position 'first' on, and counts what goes with the others. */
+static enum err_code verify_set(struct pruning *p, const struct backup_set *all, size_t first,
+                                struct err *e)
 {
-    Tidemark__V1__BackupDescription *d = NULL;
-    enum err_code code = backup_store_describe(io_posix(), dir, &d, e);
+    struct backup_files before = backup_set_files(all, 0);
+    struct backup_files kept = backup_set_files(all, first);
+    enum err_code code = backup_set_check(all, first, e);
+    for (size_t i = 0; code == ERR_OK && i < kept.count; i++) {
+        code = backup_store_verify(all->io, all->items[all->count - 1].place, kept.items[i], e);
+        backup_progress_add(&p->progress, kept.items[i]->size);
+    }
     if (code == ERR_OK) {
-        p->backups = (struct backup_prune_result){
-            .cluster_id = d->cluster_id, .index_min = d->index, .kept_count = 1};
+        const Tidemark__V1__BackupDescription *oldest = all->items[first].description;
+        const Tidemark__V1__BackupDescription *last = all->items[all->count - 1].description;
+        /* Deleting a corrupt description lets a backup of a lower index follow. */
+        oldest = last->index < oldest->index ? last : oldest;
+        p->backups = (struct backup_prune_result){.cluster_id = oldest->cluster_id,
+                                                  .index_min = oldest->index,
+                                                  .kept_count = all->count - first,
+                                                  .removed_count = first,
+                                                  .removed_size = before.size - kept.size};
     }
-    for (size_t i = 0; code == ERR_OK && i < d->n_files; i++) {
-        code = backup_store_verify(io_posix(), dir, d->files[i], e);
-        backup_progress_add(&p->progress, d->files[i]->size);
+    mem_free(before.items);
+    mem_free(kept.items);
+    return code;
+}
+
+static enum err_code prune_directory(struct pruning *p, const char *dir, struct err *e)
+{
+    uint64_t keep =
+        flag_is_set(p->cli->flags, "keep") ? flag_uint(p->cli->flags, "keep") : UINT64_MAX;
+    struct backup_store *lock = NULL;
+    struct backup_set all;
+    enum err_code code = backup_set_init(&all, io_posix(), dir, e);
+    if (code == ERR_OK && keep != UINT64_MAX && !p->is_dry_run) {
+        code = backup_store_open(io_posix(), dir, &lock, e);
     }
-    backup_description_free(d);
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "nothing was pruned");
+    if (lock != NULL) {
+        backup_set_deinit(&all); /* a backup may have ended before the lock was taken */
+        code = backup_set_init(&all, io_posix(), dir, e);
+    }
+    size_t first = all.count > keep ? all.count - (size_t)keep : 0;
+    if (code != ERR_OK || verify_set(p, &all, first, e) != ERR_OK) {
+        code = err_wrap(e, "nothing was pruned");
+    } else if (lock != NULL) {
+        code = backup_set_trim(&all, first, e);
+    }
+    backup_set_deinit(&all);
+    backup_store_close(lock);
+    return code;
 }
 
 static enum err_code read_header(struct io *io, const char *path, struct archive_header *out,
@@ -215,7 +262,7 @@ static enum err_code prune(struct pruning *p, struct err *e)
     /* List only, so that a mistyped --archive fails before any change. */
     enum err_code code = prune_archives(p, true, e);
     if (code == ERR_OK) {
-        code = object_url_is(place) ? prune_series(p, place, e) : verify_directory(p, place, e);
+        code = object_url_is(place) ? prune_series(p, place, e) : prune_directory(p, place, e);
         backup_progress_show(&p->progress, true);
     }
     if (code == ERR_OK) {
@@ -261,8 +308,12 @@ static enum cli_exit run_prune(struct cli *cli)
     if (object_url_is(place) && !flag_is_set(cli->flags, "keep")) {
         return cli_usage(cli, "say with --keep N how many backups stay");
     }
-    if (!object_url_is(place) && flag_list_count(cli->flags, "archive") == 0) {
-        return cli_usage(cli, "a directory holds only one backup; name an --archive to prune");
+    if (!flag_is_set(cli->flags, "keep") && flag_list_count(cli->flags, "archive") == 0) {
+        return cli_usage(cli,
+                         "say with --keep N how many backups stay, or name an --archive to prune");
+    }
+    if (backup_is_earlier(place)) {
+        return cli_usage(cli, "this names an earlier backup; name the directory that holds it");
     }
     struct pruning p = {.cli = cli, .is_dry_run = flag_switch(cli->flags, "dry-run")};
     struct err e;
@@ -273,7 +324,7 @@ static const struct flag_definition prune_flags[] = {
     {.name = "keep",
      .type = FLAG_UINT,
      .value_name = "N",
-     .help = "keep the newest N backups of a bucket",
+     .help = "keep the newest N backups",
      .min = 1,
      .max = 1000000},
     {.name = "archive",

@@ -13,6 +13,7 @@
 #include "node/disk/salvage_state.h"
 #include "node/disk/storage.h"
 #include "node/disk/timeline_start.h"
+#include "proto/backup_description.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -89,6 +90,13 @@ static enum err_code check_target(struct salvage *s, struct err *e)
 
 /* --- the checkpoint --- */
 
+/* Only a restore knows which of the shared manifests belongs to an earlier backup. */
+static enum err_code find_files(const struct salvage *s, char dir[IO_PATH_MAX], struct err *e)
+{
+    return s->options->strict ? backup_files_dir(s->options->from, dir, IO_PATH_MAX, e)
+                              : io_join(dir, s->options->from, "tsdb", e);
+}
+
 static enum err_code open_state(struct salvage *s, struct err *e)
 {
     struct tsdb_rescued r;
@@ -100,7 +108,7 @@ static enum err_code open_state(struct salvage *s, struct err *e)
                                                 .strict = s->options->strict,
                                                 .progress = s->options->progress,
                                                 .context = s->options->context};
-    enum err_code code = io_join(s->from, s->options->from, "tsdb", e);
+    enum err_code code = find_files(s, s->from, e);
     code = code == ERR_OK ? tsdb_rescue(&s->cold.dirs, &r, e) : code;
     if (code == ERR_OK && s->options->strict && r.index != s->until) {
         return err_set(e, ERR_CORRUPT, "checkpoint %" PRIu64 " cannot be read: %s", s->until,
@@ -520,7 +528,7 @@ static enum err_code check_any(const struct salvage *s, struct err *e)
 {
     char path[IO_PATH_MAX];
     bool exists = false;
-    enum err_code code = io_join(path, s->options->from, "tsdb", e);
+    enum err_code code = find_files(s, path, e);
     if (code == ERR_OK) {
         code = io_exists(s->options->io, path, &exists, e);
     }
