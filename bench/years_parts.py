@@ -120,6 +120,7 @@ def returned_percent(b: Bench, days: int, statement: str) -> float:
     gone, kept = (max(1, b.scaled(size) // len(times) // VALUE_SIZE)
                   for size in (GONE_SIZE, KEPT_SIZE))
     with started(b, "space") as node:
+        node.sql("SET CLUSTER SETTING ts.checkpoint.keep = 0")
         for time_s in times:
             write_bulk(node, b"gone", gone * VALUE_SIZE, time_s - DAY_S)
             write_bulk(node, b"kept", kept * VALUE_SIZE, time_s - DAY_S)

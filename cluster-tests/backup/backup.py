@@ -117,6 +117,39 @@ class Backup(unittest.TestCase):
             refused = node.run("backup", node.data(0), check=False)
             self.assertIn("neither empty nor a backup", refused.stderr)
 
+    def test_a_directory_keeps_several_backups_that_share_their_files(self):
+        def places():
+            done = node.run("backup", "list", self.folder, "--format=json")
+            return [each["backup"] for each in json.loads(done.stdout)["backups"]]
+
+        with SqlCluster(PROGRAMS) as node:
+            load(node, 0, 300)
+            backup(node, self.folder)
+            load(node, 300, 1)
+            second = backup(node, self.folder, "--keep=2")
+            self.assertLess(second["bytes_copied"], second["bytes"] / 10)
+            rows = rows_of(node)
+            node.run("table", "drop", "d.m", "--yes")
+            load(node, 0, 1)
+            backup(node, self.folder, "--keep=2")
+            earlier = f"{self.folder}/earlier/backup-{second['index']}"
+            self.assertEqual(places(), [earlier, self.folder])
+            backup(node, self.folder)
+            self.assertEqual(len(places()), 3)
+            node.run("backup", "verify", earlier)
+            self.assertEqual(restored_rows(earlier), rows)
+            self.assertEqual(restored_rows(self.folder), rows_of(node))
+
+            flip(parts_in(self.folder)[-1])
+            self.assertIn("nothing was pruned",
+                          node.run("backup", "prune", self.folder, "--keep=3", check=False).stderr)
+            node.run("backup", "prune", self.folder, "--keep=1", "--dry-run")
+            self.assertEqual(len(places()), 3)
+            node.run("backup", "prune", self.folder, "--keep=1")
+            self.assertEqual({path.name for path in pathlib.Path(self.folder).iterdir()},
+                             {"backup.lock", "description", "tsdb"})
+            self.assertLess(parts_in(self.folder)[-1].stat().st_size, 9000)
+
     def test_a_backup_with_more_names_than_a_request_holds_is_repeated(self):
         with SqlCluster(PROGRAMS, 1, ["--message-size-max=64KiB"]) as node:
             node.psql("CREATE DATABASE d;"
@@ -145,6 +178,7 @@ class Backup(unittest.TestCase):
 
     def test_the_node_keeps_the_checkpoint_while_it_is_copied(self):
         with SqlCluster(PROGRAMS) as node:
+            node.psql("SET CLUSTER SETTING ts.checkpoint.keep = 0")
             load(node, 0, 40000)  # more than the buffers between the two processes hold
             with slow_backup(node, self.folder) as process:
                 process.send_signal(signal.SIGSTOP)

@@ -283,6 +283,14 @@ class Standalone(Journey, Console):
         self.assertEqual(page.texts(".cardinality td td"), ["pod", "7", "7", "__name__", "1", "7"])
         shoot("cardinality")
 
+    def test_the_tables_page_lists_the_checkpoint_before_a_drop(self):
+        for statement in ('CREATE TABLE "<b>" (n int)', "CHECKPOINT", 'DROP TABLE "<b>"'):
+            self.sql(statement)
+        go_to("Tables")
+        page.click("#kept-show", "Show")
+        page.find("#kept td", "defaultdb.<b>")
+        shoot("kept")
+
     def test_the_tables_page_shows_sizes_and_definitions_and_leads_to_the_chart(self):
         go_to("Tables")
         page.click("#databases .expander", "cpu")

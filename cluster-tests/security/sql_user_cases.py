@@ -208,6 +208,7 @@ CASES = [
     Case("alter system set", "ALTER SYSTEM SET max_wal_senders = 9", ADMIN),
     Case("alter system reset", "ALTER SYSTEM RESET max_wal_senders", ADMIN),
     Case("checkpoint", "CHECKPOINT", ADMIN),
+    Case("show checkpoints", "SHOW CHECKPOINTS", ADMIN),
     *[Case(w, f"{w} t", ADMIN) for w in ("vacuum", "analyze", "analyse")],
 
     Case("export into csv", 'EXPORT INTO CSV "nodelocal://1/{unique}" FROM TABLE t', ADMIN),

@@ -14,6 +14,7 @@ SETTINGS = {
     "raft.election_timeout": "2s",  # so that n1 keeps the lead on a slow machine
     "ts.wal.checkpoint_interval": "10s",
     "ts.tier.cold_after": "2s",
+    "ts.checkpoint.keep": "20s",  # so that the disk reaches its level in the first half
     "min_wal_size": "8MB",
     "autovacuum_naptime": "20s",
     "wal_level": "logical",

@@ -229,6 +229,7 @@ class Space(Base):
         notices = []
         connection.add_notice_handler(lambda notice: notices.append(notice.message_primary))
         connection.execute("ALTER SYSTEM SET autovacuum = off")
+        connection.execute("SET CLUSTER SETTING ts.checkpoint.keep = 0")
         connection.execute("CREATE TABLE t (ts TIMESTAMPTZ NOT NULL, a FLOAT8, b FLOAT8, c FLOAT8) "
                            "TAGS (host INT NOT NULL) PRIMARY TAGS (host)")
         for first in range(0, ROWS, ROWS // 4):

@@ -5,7 +5,7 @@ import { isAbort, readRecords } from './api.js';
 import { metricCardinality, quotaNote } from './cardinality.js';
 import { loadDatabases, showTable } from './catalog.js';
 import { button, byId, codeBlock, element, expander, failure, fill, loading, table, tableRow } from './dom.js';
-import { count, counted, DAY, duration, size } from './format.js';
+import { clip, count, counted, DAY, duration, parseTime, SECOND, size, timeText } from './format.js';
 import { firstRowsGuide } from './guide.js';
 
 const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', 'number'], ['Series', 'number'], ['Widest tag'],
@@ -18,8 +18,9 @@ const DISK_COLUMNS = [['Used by', 'subject'], ['Size', 'number'], ['Share', 'num
 const DISK_USERS = {
   'table': 'Tables', 'materialized view': 'Materialized views', 'checkpoint overhead': 'Indexes, series and older checkpoints',
   'raft log': 'Raft log', 'local wal': 'Local WAL', 'cache': 'Cache of the object store', 'spill': 'Spill files of queries',
-  'exports': 'Exports', 'set aside': 'Data that was set aside', 'other': 'Other files',
+  'exports': 'Exports', 'set aside': 'Data that was set aside', 'other': 'Other files', 'kept checkpoints': 'Kept checkpoints',
 };
+const KEPT_COLUMNS = [['Checkpoint', 'subject'], ['Time (UTC)'], ['Cause'], ['Relations'], ['Size', 'number']];
 
 async function definition(subject) {
   const [{ create_statement: statement }] = await showTable('CREATE TABLE', subject);
@@ -88,8 +89,27 @@ async function showDisk(signal) {
   }
 }
 
+const keptRow = ({ id, time, cause, relations, bytes }) => tableRow(KEPT_COLUMNS,
+  [String(id), time && timeText(Math.floor(parseTime(time) / SECOND) * SECOND), cause, clip(relations, 200), size(Number(bytes))]);
+
+// Only on request, because it needs an admin, and the node logs each refusal.
+async function showKept(signal) {
+  fill(byId('kept'), loading('Loading checkpoints…'));
+  try {
+    const kept = (await readRecords('SHOW CHECKPOINTS', { signal })).reverse();
+    fill(byId('kept'), kept.length === 0 ? element('p.muted', 'This node keeps no checkpoint.')
+      : [table('Kept checkpoints', KEPT_COLUMNS, kept.map(keptRow)), codeBlock(`RESTORE TABLE name FROM CHECKPOINT ${kept[0].id}`)]);
+  } catch (error) {
+    if (!isAbort(error)) {
+      fill(byId('kept'), failure('The checkpoints could not be listed', error));
+    }
+  }
+}
+
 export async function show(signal) {
   byId('tables-refresh').onclick = () => show(signal);
+  byId('kept-show').onclick = () => showKept(signal);
+  fill(byId('kept'));
   showDisk(signal);
   fill(byId('databases'), loading('Loading tables…'));
   try {

@@ -637,6 +637,13 @@ enum err_code storage_raise_counter(struct storage *s, struct err *e)
     return code;
 }
 
+enum err_code storage_replace_file(struct storage *s, const char *name, struct bytes content,
+                                   struct err *e)
+{
+    enum err_code code = refuse_failed(s, e);
+    return code == ERR_OK ? io_replace_file(s->io, s->dir, name, content, e) : code;
+}
+
 /* The position record is synced before a new checkpoint is named. Otherwise a power failure could
  * leave a log that has lost its tail unnoticed and ends before the checkpoint. Startup would take
  * it for a log that a snapshot has replaced, and discard it (safety-rules.md E3). */

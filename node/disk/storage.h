@@ -134,6 +134,10 @@ MUST_CHECK enum err_code storage_raise_counter(struct storage *s, struct err *e)
  * itself. */
 MUST_CHECK enum err_code storage_put_control(struct storage *s, const struct control *c,
                                              struct err *e);
+/* Durably replaces a file of the data directory that recovery does not need. An error does not put
+ * the storage in the FAILED state. */
+MUST_CHECK enum err_code storage_replace_file(struct storage *s, const char *name,
+                                              struct bytes content, struct err *e);
 /* Defaults of the log settings, such as wal_buffers, until the cluster's settings are known. */
 enum { STORAGE_BUFFER_SIZE = LIMIT_MIB, STORAGE_SIZE_MIN = 80 * LIMIT_MIB };
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "node/archive/archiver.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "tsdb/store/cold_transfer.h"
@@ -79,6 +80,7 @@ struct open_job {
     struct member *member;
     struct tsdb *db;
     struct hash128 hash; /* hash of the checkpoint's manifest */
+    struct kept_list kept;
     enum err_code code;
     struct err err;
 };
@@ -109,6 +111,7 @@ static void work_open(struct job *job)
         log_warn(m->log, "node", "parts-not-listed", "reason=\"%s\"", e.text);
     }
     o->hash = member_manifest_hash(m, options.checkpoint_index);
+    member_kept_read(m, options.checkpoint_index, &o->kept);
 }
 
 static void open_state(struct member *m);
@@ -137,6 +140,7 @@ static void done_open(struct job *job)
     struct open_job *o = (struct open_job *)job;
     struct member *m = o->member;
     bool go = member_job_ended(m, job);
+    member_kept_adopt(m, &o->kept);
     if (o->code != ERR_OK) {
         if (go && !open_without(m, o)) {
             member_fail(m, "checkpoint %" PRIu64 ": %s", member_control(m)->checkpoint_index,
@@ -182,6 +186,7 @@ void member_load_state(struct member *m)
     tier_mover_forget(m);
     member_load_settings(m);
     member_keys_loaded(m);
+    member_kept_at_checkpoint(m, tsdb_checkpoint_index(m->db));
     member_upgrade_applied(m, tsdb_cluster_version(m->db));
     member_nodes_load(m);
 }
@@ -281,6 +286,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     member_requests_open(m);
     member_durable_open(m);
     member_locks_open(m);
+    member_kept_open(m);
     tier_mover_open(m);
     m->archiver = archiver_open(options);
     if (member_contradiction_text(m)[0] != '\0') {
@@ -324,6 +330,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_intake_tick(m);
         member_split_tick(m);
         tier_mover_tick(m);
+        member_kept_tick(m);
         member_checkpoint_tick(m);
         member_compaction_tick(m);
         member_retention_tick(m);

@@ -262,6 +262,7 @@ static const struct {
     {offsetof(struct member, schedule.requests), false},
     {offsetof(struct member, proposer.intake.waiting), false},
     {offsetof(struct member, proposer.memory.waiting), false},
+    {offsetof(struct member, kept_waiting), false},
     {offsetof(struct member, proposer.recall.waiting), false},
     {offsetof(struct member, proposer.splitter.waiting), false},
     {offsetof(struct member, forwarder.status_requests), false},

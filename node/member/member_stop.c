@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "node/archive/archiver.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
 
@@ -240,6 +241,7 @@ void member_close(struct member *m)
     member_series_forget(m);
     member_checkpoint_close(m);
     tier_mover_close(m);
+    member_kept_close(m);
     archiver_close(m->archiver);
     tsdb_close(m->db);
     member_apply_close(m);

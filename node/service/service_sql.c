@@ -2,6 +2,7 @@
 /* Starts the SQL server, and connects it to the other services, such as the cluster status. */
 #include <stdio.h>
 
+#include "node/member/kept/member_kept.h"
 #include "node/service/alerting.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_limits.h"
@@ -121,6 +122,8 @@ void service_sessions_asked(struct service *s, struct bytes request, struct buf 
         write_account_encode(s->account, response);
     } else if (request.size > 0 && request.data[0] == SQL_ACTIVITY_ALERTS) {
         alerting_respond(s->alerting, request, response);
+    } else if (request.size > 0 && request.data[0] == SQL_ACTIVITY_KEPT) {
+        kept_list_encode(member_kept_list(s->member), response);
     } else if (s->sql != NULL) {
         sql_server_respond(s->sql, request, response);
     }

@@ -13,6 +13,7 @@
 #include "node/member/commit/member_log.h"
 #include "node/member/commit/member_recall.h"
 #include "node/member/commit/member_streams.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_recover.h"
 #include "node/member/tier/member_tier.h"
 #include "sql/session/sql_figures.h"
@@ -196,6 +197,19 @@ static void read_erasure(struct member *m, void *figures)
     }
 }
 
+static void read_kept(struct member *m, void *figures)
+{
+    struct sql_kept_figures *f = figures;
+    const struct kept_list *list = member_kept_list(m);
+    if (f->list != NULL) {
+        kept_list_encode(list, f->list);
+    }
+    f->count = list->count;
+    f->size = member_kept_size(m);
+    f->is_read_replica = member_is_read_replica(m, member_status(m).directory_id);
+    f->pin = f->pin_index != 0 ? member_kept_pin(m, f->pin_index) : NULL;
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_SLOT] = {.on_loop = read_slot},
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
@@ -204,6 +218,7 @@ static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_CLOCK] = {.on_loop = read_clock},
     [SQL_FIGURES_TIER] = {.on_loop = read_tier},
     [SQL_FIGURES_ERASURE] = {.on_loop = read_erasure},
+    [SQL_FIGURES_KEPT] = {.on_loop = read_kept},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

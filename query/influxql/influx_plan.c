@@ -280,6 +280,9 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
     if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
         plan->warning = "rows that were written to other policies share these tables, and expire "
                         "too; " POLICY_ADVICE;
+    } else if (shortens && has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_5) {
+        plan->warning = "all older rows will expire; in SQL, RESTORE DATABASE brings them back "
+                        "while SHOW CHECKPOINTS lists this change";
     }
     /* The database is altered last, so that a retry still finds the tables that have its old
      * retention. */

@@ -17,6 +17,7 @@
 #include "tsdb/apply/waking.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
+#include "tsdb/kept/kept_search.h"
 #include "tsdb/series/retirement.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/clock_state.h"
@@ -79,9 +80,11 @@ static void run_command(struct command_run *r)
     const struct command *command = r->command;
     struct tsdb_result *result = r->result;
     struct err e;
+    struct version *before = kept_search_begin(r->db, command);
     change_log_begin(r->db, command, result->index);
     result->code = command_handlers_apply(r, &e);
     change_log_end(r->db);
+    kept_search_end(r->db, before, command, result->index, result->code == ERR_OK);
     if (result->code != ERR_OK) {
         (void)snprintf(result->text, sizeof result->text, "%s", e.text);
     } else {

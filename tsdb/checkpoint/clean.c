@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
+#include "tsdb/checkpoint/kept_files.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/store/part_writer.h"
 #include "tsdb/tier/cold_list.h"
@@ -20,6 +21,7 @@ struct needed {
     struct hash128 *hashes;
     size_t count;
     size_t capacity;
+    const struct kept_files *kept; /* has more of them; may be NULL */
 };
 
 static void add_needed(struct needed *n, struct hash128 hash)
@@ -38,11 +40,17 @@ static int compare_hashes(const void *a, const void *b)
     return x->low < y->low ? -1 : x->low > y->low;
 }
 
+static bool has_hash(const void *needed, struct hash128 hash)
+{
+    const struct needed *n = needed;
+    return n->count > 0 && bsearch(&hash, n->hashes, n->count, sizeof hash, compare_hashes) != NULL;
+}
+
 static bool is_needed(const struct needed *n, const char *name)
 {
     struct hash128 hash;
-    return n->count > 0 && part_hash(name, &hash) &&
-           bsearch(&hash, n->hashes, n->count, sizeof hash, compare_hashes) != NULL;
+    return part_hash(name, &hash) &&
+           (has_hash(n, hash) || (n->kept != NULL && kept_files_have(n->kept, hash)));
 }
 
 static void add_files(struct needed *n, const struct part_set *parts)
@@ -123,18 +131,6 @@ static enum err_code list_needed(struct tsdb *db, const uint64_t *keep, size_t c
     return ERR_OK;
 }
 
-static bool is_kept(const char *name, const uint64_t *keep, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        char kept[TSDB_NAME_SIZE];
-        tsdb_manifest_name(keep[i], kept);
-        if (strcmp(kept, name) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool ends_with(const char *text, const char *end)
 {
     size_t size = strlen(text);
@@ -198,14 +194,51 @@ static bool may_remove(struct tsdb *db, const char *name)
     return kind_of(name) == PART ? !tier_files_keep(db, name) : db->freeze == NULL;
 }
 
+/* The names of the manifests that stay. They are sorted before they are searched. */
+struct manifests {
+    char (*names)[TSDB_NAME_SIZE];
+    size_t count;
+    uint64_t index_min;
+};
+
+static int compare_names(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+static void add_manifest(struct manifests *all, uint64_t index)
+{
+    tsdb_manifest_name(index, all->names[all->count++]);
+    all->index_min = index < all->index_min ? index : all->index_min;
+}
+
+static struct manifests list_manifests(const struct tsdb *db, const uint64_t *keep, size_t count,
+                                       const struct kept_plan *plan)
+{
+    struct manifests all = {mem_array(count + plan->count + 1, sizeof *all.names), 0, UINT64_MAX};
+    for (size_t i = 0; i < count; i++) {
+        add_manifest(&all, keep[i]);
+    }
+    for (size_t i = 0; i < plan->count; i++) {
+        if (plan->items[i].fate == KEPT_STAYS) {
+            add_manifest(&all, plan->items[i].index);
+        }
+    }
+    if (db->freeze != NULL) {
+        add_manifest(&all, db->freeze->index);
+    }
+    qsort(all.names, all.count, sizeof *all.names, compare_names);
+    return all;
+}
+
 static enum err_code remove_manifests(struct tsdb *db, const struct io_name *names, size_t count,
-                                      const uint64_t *keep, size_t keep_count, struct err *e)
+                                      const struct manifests *keep, struct err *e)
 {
     bool removed = false;
     for (size_t i = 0; i < count; i++) {
-        bool kept = is_kept(names[i].name, keep, keep_count) ||
-                    (db->freeze != NULL && is_kept(names[i].name, &db->freeze->index, 1));
-        if (kind_of(names[i].name) == MANIFEST && !kept) {
+        if (kind_of(names[i].name) == MANIFEST &&
+            bsearch(names[i].name, keep->names, keep->count, sizeof *keep->names, compare_names) ==
+                NULL) {
             enum err_code code = remove_file(db, names[i].name, e);
             if (code != ERR_OK) {
                 return code;
@@ -219,14 +252,14 @@ static enum err_code remove_manifests(struct tsdb *db, const struct io_name *nam
 }
 
 /* Sets *has_left if an obsolete file has to stay. */
-static enum err_code clean(struct tsdb *db, const uint64_t *keep, size_t count,
-                           const struct needed *n, bool *has_left, struct err *e)
+static enum err_code clean(struct tsdb *db, const struct manifests *keep, const struct needed *n,
+                           bool *has_left, struct err *e)
 {
     struct io_name *names = NULL;
     size_t name_count = 0;
     enum err_code code = io_list(db->io, db->dir, &names, &name_count, e);
     if (code == ERR_OK) {
-        code = remove_manifests(db, names, name_count, keep, count, e);
+        code = remove_manifests(db, names, name_count, keep, e);
     }
     for (size_t i = 0; i < name_count && code == ERR_OK; i++) {
         if (!is_obsolete(db, n, names[i].name)) {
@@ -242,31 +275,43 @@ static enum err_code clean(struct tsdb *db, const uint64_t *keep, size_t count,
     return code;
 }
 
-static void note_kept(struct tsdb *db, const uint64_t *keep, size_t count, bool has_left)
+static void note_kept(struct tsdb *db, const uint64_t *keep, size_t count, uint64_t index_cleaned)
 {
     db->index_kept = tsdb_checkpoint_index(db);
     for (size_t i = 0; i < count; i++) {
         db->index_kept = keep[i] < db->index_kept ? keep[i] : db->index_kept;
     }
     db_update_index_needed(db);
-    atomic_store(&db->index_cleaned, has_left ? 0 : atomic_load(&db->index_needed));
+    uint64_t index_needed = atomic_load(&db->index_needed);
+    atomic_store(&db->index_cleaned, index_needed < index_cleaned ? index_needed : index_cleaned);
 }
 
 enum err_code tsdb_clean(struct tsdb *db, const uint64_t *keep, size_t count, struct err *e)
 {
+    return tsdb_clean_keeping(db, keep, count, &(struct kept_plan){0}, e);
+}
+
+enum err_code tsdb_clean_keeping(struct tsdb *db, const uint64_t *keep, size_t count,
+                                 struct kept_plan *plan, struct err *e)
+{
     versions_reap(&db->versions);
-    struct needed n = {0};
+    struct needed n = {.kept = plan->files};
     uint64_t unknown = 0;
     bool has_left = false;
     enum err_code code = list_needed(db, keep, count, &n, &unknown, e);
     bool damaged = code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND;
+    if (code == ERR_OK && plan->files != NULL) {
+        code = kept_files_choose(db, &(struct kept_base){keep, count, has_hash, &n}, plan, e);
+    }
+    struct manifests manifests = list_manifests(db, keep, count, plan);
     if (code == ERR_OK) {
         tier_files_prune(db->tier_files, tier_state_of(db->versions.current));
-        code = clean(db, keep, count, &n, &has_left, e);
+        code = clean(db, &manifests, &n, &has_left, e);
     }
     if (code == ERR_OK) {
-        note_kept(db, keep, count, has_left);
+        note_kept(db, keep, count, has_left ? 0 : manifests.index_min);
     }
+    mem_free(manifests.names);
     mem_free(n.hashes);
     /* Only an older manifest is unreadable, and it will soon be obsolete. */
     if (damaged && unknown != 0) {

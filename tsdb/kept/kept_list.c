@@ -21,6 +21,7 @@ const char *kept_kind_text(enum kept_kind kind)
         [KEPT_DROP_DATABASE] = "drop database",
         [KEPT_DROP] = "drop",
         [KEPT_DROP_COLUMN] = "drop column",
+        [KEPT_DROP_HISTORY] = "drop history",
         [KEPT_REWRITE] = "rewrite",
         [KEPT_TRUNCATE] = "truncate",
         [KEPT_DELETE] = "delete",

@@ -20,7 +20,8 @@ enum kept_kind {
     KEPT_DROP_DATABASE, /* names only the database */
     KEPT_DROP,
     KEPT_DROP_COLUMN,
-    KEPT_REWRITE, /* a converted column, or another change that copies the table */
+    KEPT_DROP_HISTORY, /* of one level or all; it names their table */
+    KEPT_REWRITE,      /* a converted column, or another change that copies the table */
     KEPT_TRUNCATE,
     KEPT_DELETE, /* of rows or buckets, also by drop_chunks() */
     KEPT_UPDATE,

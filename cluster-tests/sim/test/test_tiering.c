@@ -312,6 +312,24 @@ static uint64_t find_index_cooled(struct world *w, const struct cold_key *key)
     return index;
 }
 
+TEST(tiering, o10_a_kept_checkpoint_holds_its_objects_and_does_not_block_cooling)
+{
+    const struct world_options options = calm_options();
+    struct world *w = open_stage(&options);
+    cool(w);
+    struct cold_key key = cold_key(w);
+    tier_script_run(w, "RESET CLUSTER SETTING ts.checkpoint.keep");
+    tier_script_change(w, (struct tier_change){.effect = TIER_DELETE, .slot_count = 2});
+    tier_script_run(w, "VACUUM (COLD)");
+    tier_script_run(w, "SELECT tier_now()");
+    tier_script_pass(w, 5000);
+    struct member_tier_status status = tier_script_status(w);
+    EXPECT_CONTAINS(status.blockers[TIER_DELETING].text, "keeps a checkpoint");
+    EXPECT(tier_bucket_find(w->tiering->bucket, &key) != NULL);
+    tier_script_run(w, "SET CLUSTER SETTING ts.checkpoint.keep = 0");
+    close_stage(w);
+}
+
 TEST(tiering, o10_a_node_that_rebuilds_its_state_needs_no_released_key)
 {
     const struct world_options options = calm_options();

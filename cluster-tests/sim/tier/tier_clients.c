@@ -81,6 +81,7 @@ void tier_clients_set_up(struct tier_clients *c)
         buf_printf(&text, "SET CLUSTER SETTING ts.dedup.rule = '%s'", rule_names[c->rule]);
     } else {
         buf_printf(&text, "SET CLUSTER SETTING ts.partition_interval = '1m'; "
+                          "SET CLUSTER SETTING ts.checkpoint.keep = 0; "
                           "SET CLUSTER SETTING ts.tier.cold_after = '1m'");
         if (c->world->seed % 2 == 0 && !c->world->calm) {
             buf_printf(&text, "; SET CLUSTER SETTING ts.manifest.page_size = '2KiB'");

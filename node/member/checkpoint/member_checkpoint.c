@@ -13,6 +13,7 @@
 #include <inttypes.h>
 
 #include "node/archive/archiver.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 
 enum {
@@ -37,6 +38,7 @@ struct checkpoint_job {
     struct hard_state hard; /* the hard state after the log lane has raised the start counter */
     uint64_t keep[KEEP_CHECKPOINTS];
     size_t keep_count;
+    struct kept_plan kept;
     struct hash128 hash; /* hash of the manifest */
     uint64_t time_ms;    /* wall-clock time of the checkpoint, since 1970 */
     /* Raft log segments that may be kept for slow replicas; kept_segments must be kept. */
@@ -96,7 +98,7 @@ static void work_finish(struct job *job)
     struct checkpoint_job *c = (struct checkpoint_job *)job;
     c->code = tsdb_checkpoint_finish(c->member->db, &c->err);
     if (c->code == ERR_OK && c->keep_count > 0) {
-        c->code = tsdb_clean(c->member->db, c->keep, c->keep_count, &c->err);
+        c->code = tsdb_clean_keeping(c->member->db, c->keep, c->keep_count, &c->kept, &c->err);
     }
     struct storage *s = c->member->storage;
     if (c->code == ERR_OK && c->forget) {
@@ -141,6 +143,7 @@ static void done_finish(struct job *job)
     struct checkpoint_job *c = (struct checkpoint_job *)job;
     struct member *m = c->member;
     m->checkpointer.cleaning = false;
+    member_kept_cleaned(m, &c->kept);
     if (!member_job_ended(m, job)) {
         mem_free(c);
         return;
@@ -239,6 +242,7 @@ static void done_name(struct job *job)
     c->forget = !member_is_installing(m) &&
                 m->checkpointer.started_ms > m->snapshot.install_ended_ms &&
                 !member_part_repair_is_due(m);
+    c->kept = member_kept_plan(m);
     m->checkpointer.cleaning = c->keep_count > 0;
     m->checkpointer.clean_wanted &= c->keep_count == 0;
     member_submit(m, job, LANE_APPLY, work_finish, done_finish);
@@ -258,6 +262,7 @@ static void name(struct member *m, struct checkpoint_job *c)
         .size = c->made.bytes_written,
         .standalone = m->state == MEMBER_STANDALONE,
     };
+    member_kept_save(m);
     member_set_checkpoint(m, &checkpoint);
     m->checkpointer.durable_configuration = m->checkpointer.frozen_configuration;
     c->control = *member_control(m);
@@ -279,7 +284,7 @@ static bool is_awaited(const struct member *m)
                 member_memory_wants_checkpoint(m) || member_memory_delays_apply(m);
     return next || member_is_draining(m) || member_is_installing(m) || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
-           m->repair.protocol != NULL;
+           m->repair.protocol != NULL || member_kept_awaits_checkpoint(m);
 }
 
 static uint64_t share(uint64_t part, uint64_t whole)
@@ -423,7 +428,7 @@ void member_checkpoint_frozen(struct member *m)
 static void work_clean(struct job *job)
 {
     struct checkpoint_job *c = (struct checkpoint_job *)job;
-    c->code = tsdb_clean(c->member->db, c->keep, c->keep_count, &c->err);
+    c->code = tsdb_clean_keeping(c->member->db, c->keep, c->keep_count, &c->kept, &c->err);
 }
 
 static void done_clean(struct job *job)
@@ -431,6 +436,7 @@ static void done_clean(struct job *job)
     struct checkpoint_job *c = (struct checkpoint_job *)job;
     struct member *m = c->member;
     m->checkpointer.cleaning = false;
+    member_kept_cleaned(m, &c->kept);
     bool go = member_job_ended(m, job);
     if (go && c->code == ERR_CORRUPT) {
         log_warn(m->log, "node", "nothing-removed", "checkpoint=%" PRIu64 " reason=\"%s\"",
@@ -466,6 +472,7 @@ static void clean_between(struct member *m)
     struct checkpoint_job *c = mem_zalloc(sizeof *c);
     c->member = m;
     c->keep_count = choose_kept(m, c->keep);
+    c->kept = member_kept_plan(m);
     m->checkpointer.cleaning = true;
     member_submit(m, &c->job, LANE_APPLY, work_clean, done_clean);
 }

@@ -14,9 +14,8 @@ enum {
     ALL = 1000, /* 100%, in thousandths */
 };
 
-void member_checkpoint_body(const struct member *m, struct buf *out)
+static void put_compaction(const struct member *m, uint64_t compaction_index, struct buf *out)
 {
-    uint64_t compaction_index = member_compaction_that_joins(m);
     wire_put_uint(out, PB_CHECKPOINT_MERGE_GOES_ON, compaction_index == 0 ? 1 : 0);
     wire_put_uint(out, PB_CHECKPOINT_MERGE_INDEX, compaction_index);
     struct tsdb_damage lost[TSDB_DAMAGE_MAX];
@@ -24,7 +23,20 @@ void member_checkpoint_body(const struct member *m, struct buf *out)
     for (size_t i = 0; i < count; i++) {
         wire_put_str(out, PB_CHECKPOINT_LOST_PARTS, lost[i].file.name);
     }
+}
+
+void member_checkpoint_body(const struct member *m, struct buf *out)
+{
+    put_compaction(m, member_compaction_that_joins(m), out);
     member_series_put_empty(m, out);
+}
+
+/* Takes 'body'. */
+static void propose(struct member *m, struct buf *body)
+{
+    member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(body));
+    buf_deinit(body);
+    m->schedule.index_proposed = member_last_proposed(m);
 }
 
 void member_checkpoint_propose(struct member *m)
@@ -32,9 +44,15 @@ void member_checkpoint_propose(struct member *m)
     struct buf body = {0};
     member_checkpoint_body(m, &body);
     tier_mover_put_steps(m, &body);
-    member_propose_own(m, COMMAND_CHECKPOINT, buf_bytes(&body));
-    buf_deinit(&body);
-    m->schedule.index_proposed = member_last_proposed(m);
+    propose(m, &body);
+}
+
+void member_checkpoint_propose_plain(struct member *m)
+{
+    struct buf body = {0};
+    put_compaction(m, member_compaction_is_complete(m) ? member_compaction_that_joins(m) : 0,
+                   &body);
+    propose(m, &body);
 }
 
 /* Requests a checkpoint at 'index' or later, because the disk has lost data that only memory still

@@ -25,6 +25,8 @@ struct member_schedule {
 };
 
 void member_checkpoint_propose(struct member *m);
+/* Proposes a checkpoint that takes on no other work. It may follow one that is not written yet. */
+void member_checkpoint_propose_plain(struct member *m);
 /* Appends the body of a CHECKPOINT command that is proposed now. */
 void member_checkpoint_body(const struct member *m, struct buf *out);
 /* The disk lost entries that only memory still has. A checkpoint is due until

@@ -5,6 +5,7 @@
  * The leader proposes the trusted time (member_clock.h) only when rows are due to expire. */
 #include "node/member/checkpoint/member_retention.h"
 
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 
@@ -26,6 +27,10 @@ void member_retention_tick(struct member *m)
     struct buf body = {0};
     tidemark__log__v1__expire__pack(
         &expire, buf_extend(&body, tidemark__log__v1__expire__get_packed_size(&expire)));
-    member_propose_own(m, COMMAND_EXPIRE, buf_bytes(&body));
+    (void)member_kept_precede(
+        m, &(struct command){.kind = COMMAND_EXPIRE, .body = buf_bytes(&body)}, NULL);
+    if (member_may_propose(m)) {
+        member_propose_own(m, COMMAND_EXPIRE, buf_bytes(&body));
+    }
     buf_deinit(&body);
 }

@@ -16,6 +16,7 @@
 
 #include "base/crc32c.h"
 #include "node/cluster/bootstrap.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "tsdb/checkpoint/install.h"
@@ -81,6 +82,7 @@ struct install_job {
     struct log_map map;  /* summary of the Raft log after the snapshot is in place */
     struct hash128 hash; /* hash of the new manifest */
     struct tsdb *before; /* the state that is replaced */
+    struct kept_plan kept;
     struct tsdb *db;
     enum err_code code;
     struct err err;
@@ -364,6 +366,9 @@ static void done_files(struct job *job)
         struct install *t = m->snapshot.install;
         /* Restart the response timeout, since no request was outstanding during the job. */
         t->heard_ms = m->now_ms;
+        if (j->code == ERR_NO_SPACE) {
+            member_kept_give_way(m);
+        }
         if (j->code == ERR_CORRUPT || j->code == ERR_NOT_FOUND) {
             abandon(m, j->err.text);
         } else if (j->code == ERR_NO_SPACE || j->code == ERR_STATE) {
@@ -495,8 +500,8 @@ static void work_swap_log(struct job *job)
     log_map_take(&j->map, storage_wal(s, STORAGE_RAFT));
 }
 
-/* Opens the tsdb from the installed snapshot, and deletes the older checkpoints at once. They are
- * useless, since the control file names the new one and the log begins after it. Another snapshot
+/* Opens the tsdb from the installed snapshot, and deletes the older checkpoints at once, except
+ * those kept for RESTORE. They are useless, since the control file names the new one and the log begins after it. Another snapshot
  * may arrive before a local checkpoint would remove them. */
 static void work_swap_state(struct job *job)
 {
@@ -515,7 +520,7 @@ static void work_swap_state(struct job *job)
     tsdb_close(j->before);
     j->code = tsdb_open(&options, &j->db, &j->err);
     if (j->code == ERR_OK) {
-        j->code = tsdb_clean(j->db, &options.checkpoint_index, 1, &j->err);
+        j->code = tsdb_clean_keeping(j->db, &options.checkpoint_index, 1, &j->kept, &j->err);
     }
     if (j->code != ERR_OK) {
         tsdb_close(j->db);
@@ -550,6 +555,7 @@ static void done_swap_state(struct job *job)
     struct install_job *j = (struct install_job *)job;
     struct member *m = j->member;
     bool go = install_job_ended(j);
+    member_kept_cleaned(m, &j->kept);
     if (j->code == ERR_OK) {
         member_apply_set_state(m, j->db);
         if (go) {
@@ -587,6 +593,7 @@ static void done_swap_log(struct job *job)
     }
     member_disk_space_forget(m);
     member_loader_set_map(m, &j->map);
+    j->kept = member_kept_plan(m);
     j->before = m->db;
     m->db = NULL; /* the loop must not use the tsdb while the apply lane closes it */
     member_submit(m, job, LANE_APPLY, work_swap_state, done_swap_state);
@@ -611,6 +618,7 @@ static void try_swap(struct member *m, struct install *t)
         .duration_ms = m->now_ms - t->started_ms,
         .size = t->bytes,
     };
+    member_kept_save(m);
     member_set_checkpoint(m, &checkpoint);
     if (member_raise_term(m, t->term)) {
         /* Use a separate job, because the swap job may be retried after the term has risen
@@ -626,6 +634,12 @@ void member_install_tick(struct member *m)
 {
     struct install *t = m->snapshot.install;
     if (t == NULL) {
+        return;
+    }
+    /* No cleanup can run during an install. */
+    if (t->state < INSTALL_SWAPPING && !t->job_out && member_kept_is_giving_way(m) &&
+        member_kept_wants_cleanup(m)) {
+        abandon(m, "kept checkpoints are released first, to free disk space");
         return;
     }
     if (t->state <= INSTALL_FILES) {

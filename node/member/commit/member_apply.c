@@ -9,8 +9,10 @@
 
 #include "node/archive/archiver.h"
 #include "node/cluster/bootstrap.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
+#include "tsdb/kept/kept_search.h"
 #include "tsdb/tsdb_parsed.h"
 #include "tsdb/tsdb_series.h"
 
@@ -38,6 +40,7 @@ struct apply_batch {
     const struct parsed_writes *parsed; /* points to 'proposed' or to the result of 'parse' */
     /* Read view of the state before a large change, pinned by the apply lane; else NULL. */
     _Atomic(struct tsdb_view *) before;
+    struct kept_causes causes; /* what the entries have destroyed */
     enum err_code code;
     struct err err;
     bool wait_copy; /* replies wait until the copy in the local WAL is synced */
@@ -104,6 +107,8 @@ static void work_apply(struct job *job)
     if (is_large(b)) {
         b->before = tsdb_view_pin(db);
     }
+    b->causes.count = 0;
+    kept_search_collect(db, &b->causes);
     for (size_t i = 0; i < b->count && b->code == ERR_OK; i++) {
         const struct entry *entry = b->entries[i];
         const struct tsdb_entry input = {entry->index, entry->term, entry_payload(entry),
@@ -127,6 +132,7 @@ static void work_apply(struct job *job)
             break;
         }
     }
+    kept_search_collect(db, NULL);
 }
 
 /* --- copies in the local WAL (safety-rules.md D2): metadata always, rows at levels 1 and 2 --- */
@@ -327,9 +333,11 @@ static void take_batch(struct member *m, struct apply_batch *b)
         }
         member_schedule_applied(m, b->entries[i], is_change(b->entries[i], &b->results[i]));
         if (member_is_checkpoint(b->entries[i]) && b->results[i].count > 0) {
+            member_kept_at_checkpoint(m, b->entries[i]->index);
             member_checkpoint_frozen(m);
         }
     }
+    member_kept_applied(m, &b->causes);
     if (m->replica != NULL) {
         struct event ev = {.type = EVENT_APPLIED, .index = m->applied_index};
         struct err e;
@@ -599,6 +607,7 @@ void member_apply_close(struct member *m)
         for (size_t i = 0; i < MEMBER_APPLY_ENTRIES_MAX; i++) {
             tsdb_results_deinit(&b->results[i]);
         }
+        kept_causes_deinit(&b->causes);
         mem_free(b);
     }
     mem_free(m->apply.queue.items);

@@ -21,6 +21,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_internal.h"
 #include "tsdb/tsdb_series.h"
 
@@ -52,6 +53,10 @@ static void work_measure(struct job *job)
 
 static void note_low(struct member *m, bool low)
 {
+    if (low && !m->disk_space.low) {
+        member_kept_give_way(m);
+        low = !member_kept_is_giving_way(m);
+    }
     if (low && !m->disk_space.low) {
         log_warn(m->log, "node", "disk-full", "dir=%s free=%" PRIu64 " needed=%" PRIu64,
                  storage_dir(m->storage), m->disk_space.measured.free, m->disk_space.needed);

@@ -8,6 +8,7 @@
 #include "ingest/metrics/metric_points.h"
 #include "node/archive/archiver.h"
 #include "node/member/commit/proposal.h"
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
@@ -394,6 +395,9 @@ static void propose_here(struct member *m, const struct command *command, struct
     bool room = command_has(command->kind, COMMAND_FREES_SPACE) ||
                 (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
                  member_disk_space_of_majority(m, &e) == ERR_OK);
+    if (member_kept_delay(m, command, r)) {
+        return;
+    }
     if (room && command_adds_rows(command->kind)) {
         room = check_manifest_size(m, &e) == ERR_OK;
     }
@@ -412,7 +416,8 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_reply_error(r, e.code, "%s", e.text);
         return;
     }
-    if (!member_memory_admit(m, command, load.memory_size, r)) {
+    if (!member_memory_admit(m, command, load.memory_size, r) ||
+        member_kept_precede(m, command, r)) {
         return;
     }
     member_audit_command(m, command, r);

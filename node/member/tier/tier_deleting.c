@@ -58,6 +58,14 @@ static uint64_t find_release(const struct member *m, struct tier_blocker *b)
             return 0;
         }
         index = who->report->needed_index < index ? who->report->needed_index : index;
+        uint64_t kept_index = who->report->kept_index;
+        if (kept_index != 0 && kept_index < oldest) {
+            tier_block(b, TIER_MEMBER_NEEDS, who->name,
+                       "%s keeps a checkpoint for RESTORE that may read retired objects",
+                       who->name);
+            return 0;
+        }
+        index = kept_index != 0 && kept_index < index ? kept_index : index;
     }
     return index;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -274,6 +275,7 @@ static void work(struct member *m)
 {
     struct tier_mover *t = m->tier;
     t->report.needed_index = tsdb_tier_index_needed(m->db);
+    t->report.kept_index = member_kept_oldest(m);
     t->report.files_index = t->surveyor.last.files_index;
     tier_fetch_tick(m);
     tier_claims_tick(m);

@@ -100,6 +100,7 @@ void tier_report_encode(const struct tier_report *r, struct buf *out)
 {
     wire_put_fixed64(out, PB_TIER_REPORT_STORE, r->store);
     wire_put_uint(out, PB_TIER_REPORT_NEEDED_INDEX, r->needed_index);
+    wire_put_uint(out, PB_TIER_REPORT_KEPT_INDEX, r->kept_index);
     wire_put_uint(out, PB_TIER_REPORT_FILES_INDEX, r->files_index);
     put_blocker(out, PB_TIER_REPORT_TROUBLE, &r->trouble);
     put_notes(out, PB_TIER_REPORT_NOTES, &r->notes);
@@ -147,6 +148,7 @@ void tier_report_read(const Tidemark__Peer__V1__TierReport *in, struct tier_repo
     tier_report_clear(out);
     out->store = in->store;
     out->needed_index = in->needed_index;
+    out->kept_index = in->kept_index;
     out->files_index = in->files_index;
     read_blocker(in->trouble, &out->trouble);
     read_notes(in->notes, in->n_notes, &out->notes);

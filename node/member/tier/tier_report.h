@@ -46,6 +46,7 @@ struct tier_report {
     uint64_t store; /* a hash of the URL of --object-store; 0: none */
     /* The member needs no key that was retired up to this index (rule O10). */
     uint64_t needed_index;
+    uint64_t kept_index;  /* the same for its kept checkpoints; 0: it keeps none */
     uint64_t files_index; /* the member keeps no file of a part that became cold up to this index */
     struct tier_blocker trouble; /* what stops the member's downloads */
     struct tier_notes notes;

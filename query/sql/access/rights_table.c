@@ -130,6 +130,7 @@ static const struct sql_rule statements[] = {
     {"alter system set", ADMIN("change settings")},
     {"alter system reset", ADMIN("change settings")},
     {"checkpoint", ADMIN("start a checkpoint")},
+    {"show checkpoints", ADMIN("list the kept checkpoints")},
     {"vacuum", ADMIN("vacuum")},
     {"analyze", ADMIN("analyze")},
     {"analyse", ADMIN("analyze")},

@@ -81,6 +81,8 @@ static bool commit(struct sql_batches *b, uint64_t row_total)
 {
     struct sql_execution *x = b->execution;
     release_view(b);
+    x->transaction->now.is_wide = true;
+    x->transaction->now.is_later_batch = b->has_committed;
     if (!sql_continue(x->context) || !sql_transaction_settle(x->transaction, x->context) ||
         !sql_execution_check_rights(x) || !sql_transaction_finish(x->transaction, x->context)) {
         return false;

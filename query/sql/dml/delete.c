@@ -16,6 +16,7 @@
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/temporary_catalog.h"
 #include "tsdb/catalog/time_unit.h"
 
 /* If a table has more series than this, a delete of all its series does not list their keys. */
@@ -264,6 +265,10 @@ static void run_delete(struct sql_execution *x)
     }
     bool is_purge = plan->purge != NULL && sql_begin_purge(x, plan->purge);
     delete_rows(x, plan);
+    const struct deletion_tree *d = x->tree;
+    x->transaction->now.is_wide |=
+        !table_is_temporary(plan->table) &&
+        (d->where == NULL ? x->row_count > 0 : plan->by_series != NULL && x->row_count > 1);
     if (plan->remains != NULL) {
         sql_report_bucket_remains(x, plan->remains, is_purge);
     }

@@ -8,6 +8,8 @@
 #include "sql/access/sql_rights.h"
 #include "sql/dml/earlier_changes.h"
 #include "sql/dml/row_editor.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/temporary_catalog.h"
 
 struct update {
     struct sql_from *from;
@@ -24,6 +26,7 @@ struct update_plan {
      * primary tags. NULL if the fast path does not apply. */
     const struct sql_query *query;
     const struct sql_query *returning; /* may be NULL */
+    uint64_t wide_rows_min; /* from so many rows on the change is wide (struct stamp); 0: never */
 };
 
 static void *parse_update(struct sql_parser *p)
@@ -120,6 +123,19 @@ static bool needs_rows(const struct sql_changed_table *t, const struct sql_targe
     return needs;
 }
 
+static uint64_t wide_rows_min(const struct sql_changed_table *t, const struct update *u)
+{
+    if (sql_failed(t->binding->arena->context) || table_is_temporary(t->table)) {
+        return 0;
+    }
+    if (u->where == NULL) {
+        return 1;
+    }
+    bool is_range = u->others == NULL && !table_has_row_ids(t->table) &&
+                    !sql_split_conditions(t, u->where).has_others;
+    return is_range ? 2 : 0;
+}
+
 static void bind_update(struct sql_binding *b)
 {
     const struct update *u = b->tree;
@@ -157,6 +173,7 @@ static void bind_update(struct sql_binding *b)
     } else if (tags.names.count > 0) {
         bind_tags(&t, u->where, &tags, plan);
     }
+    plan->wide_rows_min = wide_rows_min(&t, u);
     plan->returning = sql_bind_returning(b, u->returning, t.table, u->from->alias,
                                          sql_make_join(a, u->from, u->others));
 }
@@ -240,6 +257,7 @@ static void run_update(struct sql_execution *x)
     if (plan->rows != NULL && !sql_failed(x->context)) {
         x->row_count = sql_run_edit(x, plan->rows);
     }
+    x->transaction->now.is_wide |= plan->wide_rows_min != 0 && x->row_count >= plan->wide_rows_min;
 }
 
 static const struct sql_statement_kind kinds[] = {

@@ -29,7 +29,7 @@ static bool propose(struct sql_call *call, const struct archive_event *event)
     struct archive_status status = {0};
     if (sql_figures_read(call->context, SQL_FIGURES_ARCHIVE, &status) && !status.on) {
         sql_session_notice(s->session, "WARNING", SQLSTATE_WARNING,
-                           "archive_mode is off, so no restore can reach this point");
+                           "archive_mode is off, so no point-in-time restore can reach this point");
     }
     return !sql_failed(call->context) && sql_return_integer(call, (int64_t)result.index);
 }

@@ -47,11 +47,17 @@ static void fill_disk(struct sql_row *r)
         sql_fail_with(r->context, &e);
         return;
     }
+    struct sql_kept_figures kept = {0};
+    if (!sql_figures_read(r->context, SQL_FIGURES_KEPT, &kept)) {
+        return;
+    }
+    uint64_t listed = of_tables + kept.size;
     const struct {
         const char *kind;
         uint64_t size;
     } rest[] = {
-        {"checkpoint overhead", f.checkpoints > of_tables ? f.checkpoints - of_tables : 0},
+        {"checkpoint overhead", f.checkpoints > listed ? f.checkpoints - listed : 0},
+        {"kept checkpoints", kept.size},
         {"raft log", f.raft_log},
         {"local wal", f.local_wal},
         {"cache", f.cache},

@@ -18,10 +18,11 @@ static const struct sql_statement_set *const sets[] = {
     &sql_delete_statements,      &sql_update_statements,      &sql_show_statements,
     &sql_user_statements,        &sql_grant_statements,       &sql_show_access_statements,
     &sql_export_statements,      &sql_import_statements,      &sql_vacuum_statements,
-    &sql_cardinality_statements, &sql_view_statements,        &sql_constraint_statements,
-    &sql_lock_statements,        &sql_truncate_statements,    &sql_index_statements,
-    &sql_sequence_statements,    &sql_comment_statements,     &sql_extension_statements,
-    &sql_rollup_statements,      &sql_refresh_statements,     &sql_absent_statements,
+    &sql_cardinality_statements, &sql_kept_statements,        &sql_view_statements,
+    &sql_constraint_statements,  &sql_lock_statements,        &sql_truncate_statements,
+    &sql_index_statements,       &sql_sequence_statements,    &sql_comment_statements,
+    &sql_extension_statements,   &sql_rollup_statements,      &sql_refresh_statements,
+    &sql_absent_statements,
 };
 
 static struct sql_rule_hooks rule_hooks;

@@ -12,8 +12,8 @@ struct sql_kept_peer {
     struct kept_list list;
 };
 
-/* Lists this node's checkpoints, with the causes of all acknowledged changes. The list lives in the
- * statement's arena. False: the statement has failed. */
+/* Lists this node's checkpoints, with the causes of all acknowledged changes. The list lives as long
+ * as the statement. False: the statement has failed. */
 bool sql_kept_list(struct sql_execution *x, struct kept_list *out);
 /* Returns a struct sql_kept_peer for each other member that answers, in the statement's arena. */
 struct sql_list sql_kept_of_peers(struct sql_execution *x);

@@ -6,11 +6,13 @@
 #include <stdio.h>
 
 #include "base/text/duration.h"
+#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/rollup/rollup_stored.h"
+#include "tsdb/settings/settings.h"
 
 /* These limits keep the statement quick. A batch examines about a million rows. */
 enum { BATCHES_MAX = 64, BUCKETS_MAX = 10 * 1000 * 1000 };
@@ -85,6 +87,18 @@ static struct tally count_expiring(struct sql_execution *x, const struct table *
     return count_before(x, before->id, table_floor_at(&shortened, sql_now_ms(x->context)));
 }
 
+static const char *advise_restore(struct sql_execution *x, const struct table *t)
+{
+    struct settings *s = x->backend->settings(x->backend->self);
+    bool keeps = settings_value(s, SETTING_KEY_CHECKPOINT_KEEP) != 0;
+    settings_unref(s);
+    if (!keeps || catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_5) {
+        return "";
+    }
+    return table_is_rollup(t) ? ", but RESTORE MATERIALIZED VIEW does: see SHOW CHECKPOINTS"
+                              : ", but RESTORE TABLE does: see SHOW CHECKPOINTS";
+}
+
 const char *expiring_rows_describe(struct sql_execution *x, const struct table *before,
                                    const struct table *after)
 {
@@ -106,11 +120,12 @@ const char *expiring_rows_describe(struct sql_execution *x, const struct table *
     char *warning = sql_new(x->arena, SQL_ERROR_TEXT_SIZE, 1);
     (void)snprintf(warning, SQL_ERROR_TEXT_SIZE,
                    "%s %s%s of \"%.63s\" older than %s will expire%s. A longer retention does not "
-                   "bring expired data back",
+                   "bring expired data back%s",
                    amount, table_is_rollup(before) ? "bucket" : "row", tally.count == 1 ? "" : "s",
                    before->name, duration_print(after->retention_ms, period),
                    after->retention_start_ms > sql_now_ms(x->context) ? " when the retention starts"
-                                                                      : "");
+                                                                      : "",
+                   advise_restore(x, before));
     return warning;
 }
 

@@ -171,11 +171,23 @@ static void propose_end(struct sql_transaction *t)
     buf_deinit(&body);
 }
 
+static uint32_t cluster_version_of(const struct sql_transaction *t)
+{
+    struct catalog *catalog = t->backend->catalog(t->backend->self);
+    uint32_t version = catalog_cluster_version(catalog);
+    catalog_unref(catalog);
+    return version;
+}
+
 static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e)
 {
     size_t size = t->steps.size;
     const struct stamp stamp = {
-        .id = t->id, .snapshot = has_read(t) ? t->reads.floor : 0, .continues = continues(t)};
+        .id = t->id,
+        .snapshot = has_read(t) ? t->reads.floor : 0,
+        .continues = continues(t),
+        .is_wide = t->now.is_wide && cluster_version_of(t) >= CLUSTER_VERSION_5,
+        .is_later_batch = t->now.is_later_batch && cluster_version_of(t) >= CLUSTER_VERSION_5};
     struct tsdb_result result = {0};
     struct buf joined = {0};
     sql_transaction_put_counters(t, &t->steps);
@@ -227,10 +239,7 @@ static bool propose_unchecked(struct sql_transaction *t, struct sql_context *c)
 
 static bool is_version_1(const struct sql_transaction *t)
 {
-    struct catalog *catalog = t->backend->catalog(t->backend->self);
-    bool is = catalog_cluster_version(catalog) < CLUSTER_VERSION_2;
-    catalog_unref(catalog);
-    return is;
+    return cluster_version_of(t) < CLUSTER_VERSION_2;
 }
 
 static bool try_rows(struct sql_transaction *t, struct sql_context *c)

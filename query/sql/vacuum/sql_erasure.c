@@ -393,11 +393,17 @@ void sql_erasure_finish(struct sql_erasure *er, uint64_t index)
 {
     struct sql_execution *x = er->x;
     struct sql_erasure_figures *f = sql_new(x->arena, 1, sizeof *f);
+    struct sql_kept_figures kept = {0};
     await_all_series(er, index);
-    if (sql_failed(x->context)) {
+    if (sql_failed(x->context) || !sql_figures_read(x->context, SQL_FIGURES_KEPT, &kept)) {
         return;
     }
     uint64_t index_copies = propose(x, (struct vacuum_order){.erases_copies = true});
+    if (!sql_failed(x->context) && (kept.count > 0 || kept.is_read_replica)) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "all kept checkpoints are released: RESTORE cannot undo an earlier "
+                           "change of any table");
+    }
     await_members(er, index_copies, f);
     struct tsdb_view *view = pin(x, true);
     if (view != NULL) {

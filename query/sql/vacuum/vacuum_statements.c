@@ -450,6 +450,18 @@ static void report_holders(struct sql_execution *x, const struct tsdb_view *view
     }
 }
 
+static void report_kept(struct sql_execution *x)
+{
+    struct sql_kept_figures f = {0};
+    if (x->backend->figures != NULL && sql_figures_read(x->context, SQL_FIGURES_KEPT, &f) &&
+        f.size > 0) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "%" PRIu64 " bytes of old files stay on this node for RESTORE: see SHOW "
+                           "CHECKPOINTS, or free them with ts.checkpoint.keep = 0",
+                           f.size);
+    }
+}
+
 static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visits)
 {
     bool verbose = ((const struct vacuum_tree *)x->tree)->verbose;
@@ -468,6 +480,7 @@ static void vacuum(struct sql_execution *x, uint64_t index, struct sql_list visi
     /* ERASE waits for snapshot holders instead. */
     if (!((const struct vacuum_tree *)x->tree)->erases) {
         report_holders(x, view, index);
+        report_kept(x);
     }
     x->backend->unpin(x->backend->self, view);
 }

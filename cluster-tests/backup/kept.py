@@ -1,0 +1,177 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The checkpoints that nodes keep for RESTORE: kept.py PROGRAMS [unittest options]"""
+
+import pathlib
+import signal
+import unittest
+
+import psycopg
+
+from harness import SqlCluster, clock_cluster, take_programs, web
+
+PROGRAMS = take_programs()
+FLAGS = ["--wal-segment-size=4MiB"]
+SERIES = "(ts timestamptz NOT NULL, v float8, w int) TAGS (k int NOT NULL) PRIMARY TAGS (k)"
+ORDINARY = "(ts timestamptz, v float8, w int PRIMARY KEY, k int)"
+HYPER = "(ts timestamptz NOT NULL, v float8, w int, k int) WITH (tsdb.hypertable)"
+
+
+def insertion(name, count):
+    return (f"INSERT INTO {name} SELECT now() - i * interval '1 min', random(), i, i % 4"
+            f" FROM generate_series(1, {count}) i")
+
+
+class Case(unittest.TestCase):
+    def sql(self, *statements, node=0):
+        self.notices = []
+        with psycopg.connect(self.nodes.dsn(node), autocommit=True) as connection:
+            connection.add_notice_handler(lambda n: self.notices.append(n.message_primary))
+            for statement in statements:
+                cursor = connection.execute(statement)
+            return cursor.fetchall() if cursor.description else None
+
+    def create(self, name, count, definition=SERIES, node=0):
+        self.sql(f"CREATE TABLE {name} {definition}", insertion(name, count), node=node)
+
+    def causes(self, node=0):
+        return [row[2:4] for row in self.sql("SHOW CHECKPOINTS", node=node)]
+
+    def kept_size(self, node=0):
+        return self.sql("SELECT bytes FROM pg_stat_disk WHERE kind = 'kept checkpoints'",
+                        node=node)[0][0]
+
+
+class Standalone(Case):
+    def setUp(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, 1, FLAGS))
+
+    def expect_cause(self, cause, name):
+        self.assertEqual([c for c in self.causes() if c[1] == f"defaultdb.{name}"],
+                         [(cause, f"defaultdb.{name}")])
+
+    def test_each_destructive_statement_gets_one_checkpoint(self):
+        for i, (definition, count, statement, cause) in enumerate([
+                (SERIES, 9, "DROP TABLE {}", "drop"),
+                (SERIES, 9, "ALTER TABLE {} DROP v", "drop column"),
+                (SERIES, 9, "DELETE FROM {} WHERE k = 1", "delete"),
+                (SERIES, 9, "UPDATE {} SET v = 0 WHERE ts < now()", "update"),
+                (ORDINARY, 9, "DELETE FROM {}", "delete"),
+                (ORDINARY, 9, "ALTER TABLE {} ALTER v TYPE int", "rewrite"),
+                (ORDINARY, 9, "SET atomic_changes = off; SET change_batch_rows = 2;"
+                              "DELETE FROM {} WHERE v < 2", "delete"),
+                (HYPER, 9, "SELECT drop_chunks('{}', interval '5 min')", "delete"),
+                (HYPER, 1200, "TRUNCATE {}", "truncate"),
+                (HYPER, 1200, "DELETE FROM {}", "delete"),
+                (ORDINARY, 1200, "UPDATE {} SET v = 0 WHERE v < 2", "update"),
+                (ORDINARY, 1200, "BEGIN; TABLE {0}; DROP TABLE {0}; COMMIT", "drop"),
+                (SERIES, 1200, "ALTER TABLE {} SET RETENTIONS = 9d", "shorter retention")]):
+            with self.subTest(statement):
+                self.create(f"t{i}", count, definition)
+                self.sql(*statement.format(f"t{i}").split(";"))
+                self.expect_cause(cause, f"t{i}")
+        self.sql("SELECT pg_create_restore_point('p')")
+        self.assertEqual(self.causes()[-1], ('restore point "p"', ""))
+
+    def test_views_and_other_protocols_count_too(self):
+        for name in "abc":
+            self.create(name, 200)
+        self.nodes.run("delete", "defaultdb.a", "--tags=k=1", "--yes")
+        self.expect_cause("delete", "a")
+        web.post(self.nodes.https[0], "/query?db=defaultdb&q=DELETE+FROM+b", "").check()
+        self.expect_cause("delete", "b")
+        self.sql("CREATE MATERIALIZED VIEW v AS SELECT time_bucket('1 hour', ts), sum(w) FROM c"
+                 " GROUP BY 1", "SELECT drop_chunks('c', interval '1 hour')",
+                 "REFRESH MATERIALIZED VIEW v RECOMPUTE FROZEN FROM '2000-01-01' TO '2200-01-01'")
+        self.expect_cause("recompute", "v")
+        self.nodes.write_lines("other", "m v=1 1")
+        self.nodes.run("db", "drop", "other", "--cascade", "--yes")
+        self.assertEqual(self.causes()[-1], ("drop database", "other.*"))
+
+    def test_harmless_changes_keep_none_and_small_ones_keep_one(self):
+        self.create("t", 9, ORDINARY)
+        self.sql("CHECKPOINT", "ALTER TABLE t ADD n int", "ALTER TABLE t RENAME v TO x",
+                 "CREATE INDEX ON t (k)", "CREATE TEMP TABLE s AS TABLE t", "DELETE FROM s")
+        self.assertEqual(self.causes(), [])
+        self.sql("DELETE FROM t WHERE w = 1", "CHECKPOINT", "UPDATE t SET k = 0 WHERE w = 2")
+        self.assertEqual(self.causes(), [("small change", "")])
+
+    def test_a_purging_job_stays_within_the_cap_and_vacuum_reports_the_rest(self):
+        self.sql("SET CLUSTER SETTING ts.checkpoint.keep_size = '100KiB'")
+        self.create("valuable", 4000)
+        self.sql("DROP TABLE valuable", f"CREATE TABLE t {SERIES}")
+        for _ in range(9):
+            self.sql(insertion("t", 1500), "DELETE FROM t WHERE ts < now()", "VACUUM t")
+            self.assertRegex(self.notices[-1], r"^\d+ bytes of old files stay .* for RESTORE")
+            self.assertLessEqual(self.kept_size(), 100 * 1024)
+        self.expect_cause("drop", "valuable")
+        self.assertTrue(self.nodes.log_lines(0, 0, "released-early.*keep_size"))
+        self.sql("SET CLUSTER SETTING ts.checkpoint.keep = 0")
+        self.assertEqual(self.causes(), [])
+        self.nodes.wait("the space", lambda: self.kept_size() == 0)
+
+    def test_rows_after_a_shortened_retention_get_checkpoints(self):
+        self.create("t", 9)
+        self.sql("ALTER TABLE t SET RETENTIONS = 2s")
+        self.assertRegex(self.notices[0], "9 rows .* RESTORE TABLE")
+
+        def has_two():
+            self.sql("INSERT INTO t VALUES (now(), 1, 1, 1)")
+            return self.causes().count(("rows after a shorter retention", "")) >= 2
+
+        self.nodes.wait("two more checkpoints", has_two)
+
+
+class Cluster(Case):
+    def restart(self, node):
+        self.nodes.start(node)
+        self.nodes.wait("a healthy cluster", self.nodes.healthy)
+
+    def test_voters_keep_the_list_across_a_snapshot_until_an_erasure(self):
+        self.nodes = self.enterContext(
+            SqlCluster(PROGRAMS, 3, [*FLAGS, "--test-log-keep=1"], replicas=1))
+        away, other = self.nodes.followers()
+        self.create("t", 9, node=other)
+        self.sql("DELETE FROM t", "DROP TABLE t", node=other)
+        kept = [("delete", "defaultdb.t"), ("drop", "defaultdb.t")]
+        self.assertEqual([self.causes(i) for i in range(4)], [kept, kept, kept, []])
+        self.sql("CHECKPOINT", "CHECKPOINT", node=away)
+        self.nodes.wait("old files", lambda: self.kept_size(away) > 0)
+        manifest = pathlib.Path(self.nodes.data(away), "tsdb",
+                                f"checkpoint-{self.sql('SHOW CHECKPOINTS')[0][0]:016x}")
+
+        self.nodes.stop(away, signal.SIGKILL)
+        self.sql("ALTER SYSTEM SET max_slot_wal_keep_size = 0",
+                 "CREATE TABLE noise (s text)",
+                 *["INSERT INTO noise SELECT repeat('x', 9000) FROM generate_series(1, 300)",
+                   "CHECKPOINT"] * 6, node=other)
+        self.restart(away)
+        self.assertEqual(self.causes(away), kept)
+        self.assertTrue(self.nodes.log_lines(away, 0, " installed "))
+        self.assertTrue(manifest.exists())
+
+        self.nodes.stop(away, signal.SIGKILL)
+        self.sql("VACUUM (ERASE) noise", node=other)
+        self.assertIn("all kept checkpoints are released", " ".join(self.notices))
+        self.restart(away)
+        self.nodes.wait("the erasure", lambda: not manifest.exists())
+        self.assertEqual([self.causes(i) for i in range(3)], [[], [], []])
+
+
+class Clock(Case):
+    def test_five_years_release_nothing_and_their_expiry_gets_a_checkpoint(self):
+        self.nodes = self.enterContext(clock_cluster.ClockCluster(PROGRAMS, 1))
+        self.create("gone", 9)
+        self.create("t", 9, f"{SERIES} RETENTIONS 30d")
+        self.sql("DROP TABLE gone")
+        self.nodes.set_clocks("+1825d")
+        self.nodes.wait("the hold", lambda: bool(self.nodes.log_lines(0, 0, "clock-held")))
+        self.nodes.stop(0, signal.SIGTERM)
+        self.nodes.start_all()
+        self.assertEqual(self.sql("SELECT count(*) FROM t"), [(9,)])
+        self.sql("SELECT accept_clock()")
+        self.nodes.wait("the expiry", lambda: self.sql("SELECT count(*) FROM t") == [(0,)])
+        self.assertEqual(self.causes(), [("drop", "defaultdb.gone"), ("expiry", "defaultdb.t")])
+
+
+if __name__ == "__main__":
+    unittest.main()

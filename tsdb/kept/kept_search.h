@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds what a command destroys, whichever protocol it came by.
+ *
+ * The leader asks before it proposes a command, to log a checkpoint first. Every node asks again
+ * when the command has succeeded, to keep its last checkpoint. The answers change no replicated
+ * state. There are none below cluster version 5, or while ts.checkpoint.keep is 0. */
+#ifndef TIDEMARK_TSDB_KEPT_KEPT_SEARCH_H
+#define TIDEMARK_TSDB_KEPT_KEPT_SEARCH_H
+
+#include "proto/command.h"
+#include "tsdb/kept/kept_list.h"
+
+struct tsdb;
+struct version;
+
+enum { KEPT_SMALL_ROWS_MAX = 1000 };
+
+/* Adds the causes that the command would have in the applied state, except small changes. Any
+ * thread. */
+void kept_search_predict(struct tsdb *db, const struct command *command, struct kept_causes *out);
+
+/* --- on the apply lane --- */
+
+/* Makes tsdb_apply() add the causes of its commands to 'out', until that is set to NULL. */
+void kept_search_collect(struct tsdb *db, struct kept_causes *out);
+/* These two enclose the applying of a command. The second takes the result of the first. */
+struct version *kept_search_begin(struct tsdb *db, const struct command *command);
+void kept_search_end(struct tsdb *db, struct version *before, const struct command *command,
+                     uint64_t index, bool has_succeeded);
+
+#endif
