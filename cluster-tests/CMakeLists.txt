@@ -107,6 +107,7 @@ cluster_python_test(influxdb influx/influx_writes.py SKIP_TEXT CLASSES Inputs Co
 cluster_python_test(influxql influx/influxql.py CLASSES Tables)
 cluster_python_test(influxql influx/influxql.py SKIP_TEXT CLASSES Comparison)
 cluster_python_test(influxql influx/influxql.py SKIP_TEXT LABELS nightly TIMEOUT 3600 CLASSES Long)
+cluster_python_test(history_panels influx/history_panels.py)
 
 # Prometheus and OpenTelemetry
 foreach(name protocols sources promql)
@@ -151,6 +152,8 @@ cluster_python_test(sql-model-tier sql-model/model.py LONG SKIP_CODE
     ARGS --tier --only series --seeds 2)
 cluster_python_test(sql-model-ended sql-model/model.py LONG SKIP_CODE
     ARGS --ended --only series --seeds 1)
+cluster_python_test(sql-model-keep sql-model/model.py LONG SKIP_CODE
+    ARGS --only keeping --seeds 1)
 # The threads of queries and of cold reads. The gate runs this test only under ThreadSanitizer.
 cluster_python_test(sql-model-threads sql-model/model.py SERIAL SKIP_CODE LABELS nightly
     ARGS --tier --mode parallel --first 1 --seeds 2)

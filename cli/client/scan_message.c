@@ -139,6 +139,9 @@ static void read_field(struct scan_message *m, struct cursor *in, const struct w
     case PB_SCAN_RESPONSE_ROWS_TOTAL:
         m->rows_total = wire_uint(in, f);
         break;
+    case PB_SCAN_RESPONSE_WARNING:
+        m->warning = wire_bytes(in, f);
+        break;
     case PB_SCAN_RESPONSE_AGE_MS:
         m->age_ms = wire_uint(in, f);
         break;
@@ -200,6 +203,7 @@ enum err_code scan_message_read(struct scan_message *m, struct bytes message, st
     m->done = false;
     m->rows_total = 0;
     m->age_ms = 0;
+    m->warning = (struct bytes){0};
     struct cursor in = cursor_of(message);
     struct wire_field f;
     while (wire_next(&in, &f)) {

@@ -37,6 +37,7 @@ struct scan_message {
     char (*tag_names)[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* owned */
     size_t tag_count, tag_capacity;
     uint64_t index;
+    struct bytes warning; /* a slice of the message */
     /* The rows of this message. */
     size_t rows;
     struct scan_column *columns; /* owned */

@@ -372,6 +372,10 @@ static enum cluster_wish on_message(void *context, struct bytes message)
         s->index = s->message.index;
         find_tag_places(s);
     }
+    if (s->message.warning.size > 0) {
+        (void)fprintf(s->cli->err, "tidemark: warning: %.*s\n", (int)s->message.warning.size,
+                      (const char *)s->message.warning.data);
+    }
     if (s->message.rows > 0 && !find_places(s)) {
         (void)err_set(&s->failure, ERR_STATE,
                       "the table was altered during the scan; run the scan again");

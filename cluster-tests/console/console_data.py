@@ -126,6 +126,27 @@ class Charts(Page):
         page.click("#messages button", "Show them")
         page.find("#grid tbody tr:first-child", "2100-01-01")
 
+    def test_a_spike_shows_in_the_chart_of_a_year_whose_rows_have_expired(self):
+        self.database("plant", [
+            "CREATE TABLE kiln (ts timestamptz NOT NULL, heat float8)"
+            " TAGS (k text NOT NULL) PRIMARY TAGS (k)",
+            "INSERT INTO kiln SELECT now() - n * interval '3 hours',"
+            " CASE n WHEN 1600 THEN 180 ELSE 55 END, 'a' FROM generate_series(1, 3200) n",
+            "ALTER TABLE kiln KEEP ROWS FOR 20d, 12h FOR 5y",
+            "SELECT drop_chunks('kiln', interval '20 days')"])
+        self.open()
+        self.explore("kiln")
+        for span, days, step in (("Last year", 365, 24), ("All time", 400, 24),
+                                 ("Last 30 days", 30, 12)):
+            choose("#chart-span", span)
+            page.wait(span, lambda: abs(time.time() - points()[0]["x"] / 1000 - days * 86400)
+                      < 2 * 86400)
+            page.find("#messages", "at a resolution of 12h")
+            line = points()
+            self.assertEqual({b["x"] - a["x"] for a, b in zip(line, line[1:])}, {step * 3600000})
+            self.assertEqual(max(point["high"] for point in line), 180 if days > 200 else 55)
+            shoot(f"history-{days}")
+
     def test_axes_follow_the_calendar_of_the_chosen_zone(self):
         def chart(start, end, step, suffix=""):
             run(f"SELECT t{suffix}, 1 FROM generate_series(timestamptz '{start}', '{end}', "

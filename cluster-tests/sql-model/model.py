@@ -21,6 +21,7 @@ except ModuleNotFoundError as missing:
     sys.exit(SKIPPED)
 import frozen.history  # noqa: E402
 import history  # noqa: E402
+import keeping  # noqa: E402
 import metric_writes  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
@@ -35,12 +36,14 @@ from shrink import shrink  # noqa: E402
 # A seed has a history of each family. These functions take the seed and the Oracle.
 FAMILIES = {"series": history.steps_of, "relational": relational.history.steps_of,
             "rollups": rollups.steps_of, "frozen": frozen.history.steps_of,
+            "keeping": keeping.steps_of,
             "writers": writers.steps_of, "metrics": metric_writes.steps_of}
 # What a long run of a family must have met.
 EVIDENCE = {"series": ["requests of gRPC"], "relational": ["refused locks"],
             "rollups": ["stored buckets", "stored states", "loaded buckets", "dropped rows"],
             "frozen": ["compared frozen rows", "dropped buckets", "expiries", "protected rows",
                        "partly protected buckets", "recomputed rows"],
+            "keeping": keeping.EVIDENCE,
             "writers": ["concurrent commits", "retries"], "metrics": ["requests of metrics"]}
 VIEW_FAMILIES = ["rollups", "frozen"]
 SHORT_VIEWS = {"rounds": 8, "sql_share": 0.85}

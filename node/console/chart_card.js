@@ -5,6 +5,7 @@ import { byId, fill, setOptions } from './dom.js';
 import { DAY, MINUTE, count } from './format.js';
 import { LINES_MAX } from './lines.js';
 import { Plot } from './plot.js';
+import { resolutionsOf } from './resolution.js';
 import { PAUSES, fixedRange } from './time_range.js';
 import { timeOfWall, wallOf, wallText, withZone } from './zone.js';
 
@@ -91,7 +92,7 @@ export class ChartCard {
   // 'spans' are the picker's choices, of which the first is the default; null: there is no time.
   // 'range' is null if it is not known. 'start' is where the axis begins, if that is earlier.
   // 'lines' is null if there is no chart. They are the highest of 'total'. 'alert' is a subject of alert_form.js.
-  show(state, { title, spans, range, start, zone, lines, total = 0, alert = null }) {
+  show(state, { title, spans, range, start, zone, lines, total = 0, alert = null, response = null }) {
     const { parts } = this;
     const subject = JSON.stringify([title, range, zone]);
     if (subject !== this.subject && !(state.has('refresh') && parts.ends.contains(document.activeElement))) {
@@ -117,7 +118,8 @@ export class ChartCard {
     fill(parts.count, isCut && countText(lines.length, total));
     parts.plot.hidden = !lines || !range;
     if (!parts.plot.hidden) {
-      this.plot.show(lines, { from: start === undefined ? range.from : start, to: range.to }, zone, state.getAll('hide'));
+      this.plot.show(lines, { from: start === undefined ? range.from : start, to: range.to }, zone, state.getAll('hide'),
+        response ? resolutionsOf(response) : []);
     }
   }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Explores a table without SQL: turns a state (address.js) into at most two queries, and their rows into a result.
+// Explores a table without SQL: turns a state (address.js) into a few queries, and their rows into a result.
 //
 //   table, database   what is explored         value, by    the charted column, and 'series', 'all' or 'tag.NAME' for its lines
 //   show              'chart' or 'rows'        tag.NAME     a value of a tag; it may repeat
@@ -9,6 +9,7 @@ import { read, recordsOf } from './api.js';
 import { HOUR, MINUTE, compareNames, hasZone, isNumberType } from './format.js';
 import { orderOf } from './grid.js';
 import { bucketLines } from './lines.js';
+import { resolutionsOf } from './resolution.js';
 import { chartQuery, readTime, rowsQuery, surveyQuery } from './table_query.js';
 import { SPANS, endOfNow, rangeOf } from './time_range.js';
 import { currentZone, wallOf } from './zone.js';
@@ -83,6 +84,14 @@ function askedRange(view, state) {
   return range && { from: range.from + shift, to: range.to + shift };
 }
 
+// Reads again if the buckets would cut those of the table's history.
+async function readChart(view, found, options, resolution = 1) {
+  const chart = chartQuery(view, found.range, found, resolution);
+  const response = await read(chart.sql, options);
+  const widest = Math.max(1, ...resolutionsOf(response).map(each => each.width));
+  return chart.bucket % widest === 0 || widest <= resolution ? { ...chart, response } : readChart(view, found, options, widest);
+}
+
 // Returns {state, sql, response, range}. The state names the range if that ends now. The response is null if there are no rows at all.
 // A chart adds {lines, total, start}, and rows add 'allRows', the statement without its limit.
 export async function explore(table, state, request) {
@@ -102,8 +111,7 @@ export async function explore(table, state, request) {
   if (!found.range) {
     return { ...result, response: null };
   }
-  const { sql, bucket, start } = chartQuery(view, found.range, found);
-  const response = await read(sql, options);
+  const { sql, bucket, start, response } = await readChart(view, found, options);
   const lines = bucketLines(response.rows, { tagCount: view.tags.length, bucket, name: view.value || 'rows' });
   return { ...result, sql, response, start, total: found.lines, lines: lines.sort((a, b) => compareNames(a.label, b.label)) };
 }

@@ -44,6 +44,23 @@ function drawSpreads({ ctx, chartArea, scales, data }) {
   ctx.restore();
 }
 
+// Marks where each level of a table's history ends.
+function drawBoundaries({ ctx, chartArea, scales }, resolutions) {
+  ctx.save();
+  ctx.fillStyle = ctx.strokeStyle = style('--muted');
+  ctx.textAlign = 'right';
+  ctx.setLineDash([4, 4]);
+  resolutions.filter(({ end }) => end > scales.x.min && end < scales.x.max).forEach(({ name, end }, i) => {
+    const x = scales.x.getPixelForValue(end);
+    ctx.beginPath();
+    ctx.moveTo(x, chartArea.top);
+    ctx.lineTo(x, chartArea.bottom);
+    ctx.stroke();
+    ctx.fillText(`${name} history`, x - 6, chartArea.top + 14 * (i + 1));
+  });
+  ctx.restore();
+}
+
 function includeSpreads(axis) {
   const { data, options } = axis.chart;
   const { min, max } = options.scales.x;
@@ -110,11 +127,13 @@ export class Plot {
     Chart.defaults.font.family = style('font-family');
     this.onHide = onHide;
     this.zone = null;
+    this.resolutions = [];
     this.chart = new Chart(canvas, {
       type: 'line',
       data: { datasets: [] },
       options: chartOptions(isRate, () => this.zone),
-      plugins: [{ id: 'spreads', beforeDatasetsDraw: drawSpreads }],
+      plugins: [{ id: 'spreads', beforeDatasetsDraw: drawSpreads },
+        { id: 'boundaries', afterDatasetsDraw: chart => drawBoundaries(chart, this.resolutions) }],
     });
     matchMedia('(prefers-color-scheme: dark)').addEventListener('change', () => this.paint());
     if (onZoom) {
@@ -122,8 +141,9 @@ export class Plot {
     }
   }
 
-  // 'hidden' has the labels of the lines that the user has switched off.
-  show(lines, range, zone, hidden = []) {
+  // 'hidden' has the labels of the lines that the user has switched off. For 'resolutions' see resolution.js.
+  show(lines, range, zone, hidden = [], resolutions = []) {
+    this.resolutions = resolutions;
     this.chart.resize(); // a chart that was hidden would learn its size only in a later frame
     this.zone = zone;
     this.chart.data.datasets = lines.map(({ label, points }) => ({

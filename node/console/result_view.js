@@ -42,6 +42,7 @@ export class ResultView {
     if (all.length > 0) {
       this.card.show(state, {
         title: 'Chart',
+        response,
         spans: [['all', 'All rows']],
         range: rangeOf(state) || extentOf(all),
         zone: hasZone(response.types.find(isTimeType)) ? currentZone() : null,

@@ -44,11 +44,15 @@ function rowConditions(view, range) {
   return [...range ? [`${limit('>=', range.from)} AND ${limit('<', range.to)}`] : [], ...tagConditions(view)];
 }
 
+// An aggregate reads the table's history only with a lower bound.
+const allTime = ({ isSeries, isView, time }) =>
+  isSeries && !isView && time.type.startsWith('timestamp') ? [`${quoteName(time.name)} >= '-infinity'`] : [];
+
 // One row with the number of lines, and the size of the longest name. Without a range, it also has the first and the last time,
 // the newest one before 'end', and the time from which the series of that row has enough steps.
 export function surveyQuery(view, range, end) {
   const { table, tags } = view;
-  const from = (...more) => `FROM ${tableName(table)} ${whereClause([...rowConditions(view, range), ...more])}`;
+  const from = (...more) => `FROM ${tableName(table)} ${whereClause([...range ? [] : allTime(table), ...rowConditions(view, range), ...more])}`;
   const lines = tags.length === 0 ? 'SELECT 1 AS lines, 0 AS name_size' : 'SELECT count(*) AS lines, max(size) AS name_size ' +
     `FROM (SELECT octet_length(to_json(${seriesKey(tags)})::text) AS size ${from()} GROUP BY ${nameList(tags)}) AS series`;
   if (range) {
@@ -85,12 +89,14 @@ function bucketOf({ table, zone }, { from, to }, width) {
 }
 
 // Returns the statement, the width of its buckets, and the start of the first one. Of many lines, it selects the highest.
-export function chartQuery(view, range, { lines, nameSize }) {
+// The width is a multiple of 'resolution'.
+export function chartQuery(view, range, { lines, nameSize }, resolution = 1) {
   const { table, tags } = view;
   const rowsMax = RESULT_SIZE_MAX / (ROW_SIZE + nameSize + 3 * tags.length);
   const finest = table.time.type === 'date' ? DAY : table.unit || 1;
   const bucketsMax = Math.min(BUCKETS_MAX, rowsMax / Math.min(Math.max(lines, 1), LINES_MAX) - 2);
-  const bucket = Math.max(roundStep(range.to - range.from, Math.max(bucketsMax, 1)), finest);
+  const step = Math.max(roundStep(range.to - range.from, Math.max(bucketsMax, 1)), finest);
+  const bucket = Math.ceil(step / resolution) * resolution;
   const [bucketStart, start] = bucketOf(view, range, bucket);
   const value = view.value === undefined ? null : quoteName(view.value);
   const conditions = rowConditions(view, { from: start, to: range.to });
@@ -117,8 +123,8 @@ export const rowsQuery = (view, range, order) => [
 // The first values of a tag that contain a text, among the series that pass the filters of other tags.
 export function valuesQuery(view, tag, text) {
   const conditions = tagConditions({ filters: view.filters.filter(([each]) => each !== tag), tags: [tag], search: text });
-  return `SELECT DISTINCT ${quoteName(tag)}::text FROM ${tableName(view.table)}
-${whereClause([...conditions, `${quoteName(tag)} IS NOT NULL`])} ORDER BY 1 LIMIT 50`;
+  return `SELECT ${quoteName(tag)}::text FROM ${tableName(view.table)}
+${whereClause([...allTime(view.table), ...conditions, `${quoteName(tag)} IS NOT NULL`])} GROUP BY 1 ORDER BY 1 LIMIT 50`;
 }
 
 // The subject of alert_form.js, or null. The alert watches the newest value of each series.

@@ -7,6 +7,7 @@
 #include "ingest/prometheus/remote_histogram.h"
 #include "node/rules/alert_template.h"
 #include "promql/evaluation/promql_evaluation.h"
+#include "sql/core/sql_remarks.h"
 #include "sql/core/sql_strings.h"
 #include "sql/planner/sql_plan.h"
 #include "sql/types/sql_text.h"
@@ -228,9 +229,11 @@ static void add_row(struct evaluation *v, const struct sql_query *query, struct 
 static void run_sql(struct evaluation *v)
 {
     struct sql_list statements = {0};
-    const struct sql_query *query = sql_parse(&v->arena, bytes_str(v->q->rule->query), &statements)
-                                        ? sql_bind(&v->arena, statements.items[0], NULL)
-                                        : NULL;
+    const struct sql_query *query =
+        sql_parse(&v->arena, bytes_str(v->q->rule->query), &statements)
+            ? sql_bind(&v->arena, statements.items[0],
+                       &(struct sql_bind_options){.wants_history = true})
+            : NULL;
     if (query == NULL) {
         return;
     }
@@ -271,6 +274,11 @@ bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
     v.context.view = view;
     (void)sql_guard_run(&v.context, run_guarded, &v);
     sql_cursor_close(v.cursor);
+    for (const struct sql_remark *r = NULL; (r = sql_remark_take(&v.context)) != NULL;) {
+        if (r->kind == SQL_REMARK_INCOMPLETE) {
+            memcpy(q->omission, r->text, sizeof q->omission);
+        }
+    }
     q->error = v.context.error;
     q->error.position = 0;
     sql_arena_deinit(&v.arena);

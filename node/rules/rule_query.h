@@ -20,6 +20,7 @@ struct rule_query {
     struct bytes relations; /* as in struct rule */
     /* A computed integer column of a query without the column "value", or empty. */
     struct bytes likely_value;
+    char omission[SQL_ERROR_TEXT_SIZE]; /* the warning of a query that lacks expired rows */
 };
 
 /* Reads 'view' with the rights and limits of 'settings'. Returns false if q->error is set. */

@@ -242,6 +242,8 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     } else if (!ok) {
         sql_fail(x->context, q.error.state, "rule \"%s\": %s", r.name, q.error.message);
         sql_hint(x->context, "%s", q.error.hint);
+    } else if (q.omission[0] != '\0') {
+        WARN(x, "rule \"%s\": %s", r.name, q.omission);
     }
     r.relations = q.relations;
     add_encoded(e, &r);

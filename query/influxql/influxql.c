@@ -7,6 +7,7 @@
 #include "base/text/digits.h"
 #include "influxql/influx_plan.h"
 #include "influxql/influxql_answer.h"
+#include "influxql/influxql_history.h"
 #include "influxql/influxql_select.h"
 #include "sql/core/sql_guard.h"
 #include "sql/session/sql_single_statement.h"
@@ -111,6 +112,11 @@ static void run_with_view(struct sql_execution *x, void *request)
     } else if (r->statement->kind != INFLUXQL_MANAGEMENT) {
         influxql_show(&run, &r->answer);
     }
+    /* A message changes the shape of CSV, so advice stays out of it. */
+    bool had_warning = r->warning[0] != '\0';
+    bool warns =
+        influxql_take_remarks(x->context, !r->answer.is_csv, r->warning, sizeof r->warning);
+    r->answer.only_informs = !had_warning && !warns && r->warning[0] != '\0';
 }
 
 static void describe_losses(struct sql_execution *x, void *request)

@@ -311,7 +311,8 @@ void influxql_answer_end_result(struct influxql_answer *a, const char *error, co
     end_series(a);
     put(a->out, a->has_series ? "]" : "");
     if (warning != NULL) {
-        put(a->out, ",\"messages\":[{\"level\":\"warning\",\"text\":");
+        put(a->out, ",\"messages\":[{\"level\":");
+        put(a->out, a->only_informs ? "\"info\",\"text\":" : "\"warning\",\"text\":");
         json_text_put(a->out, bytes_str(warning));
         put(a->out, "}]");
     }

@@ -23,6 +23,7 @@ struct influxql_heading {
 
 struct influxql_answer {
     struct buf *out;
+    bool only_informs; /* the message of this result has the level "info" */
     bool is_csv;
     bool marks_floats; /* print the float 1 as 1.0 */
     /* Nanoseconds per unit of printed times; 0: text in JSON, nanoseconds in CSV. */

@@ -2,6 +2,7 @@
 /* Computes the calls of a SELECT. A call is a chain of transformations over a leaf, which is an
  * aggregate, a selector or a field. The leaves that SQL can aggregate share a query.
  * SQL has other rules for NaN and overflow, so a leaf that meets either is computed again from rows. */
+#include "influxql/influxql_history.h"
 #include "influxql/influxql_select.h"
 #include "influxql/influxql_stream.h"
 
@@ -76,6 +77,17 @@ static void take_series(void *batch, const struct bytes *tags)
     b->tags = influxql_keep_tags(b->select->run->arena, tags, b->select->tags.count);
 }
 
+/* To compute a call again from the rows would lose all of its history for one NaN. */
+static void meet_nan(struct batch *b, struct leaf *leaf)
+{
+    if (leaf->stream->history == NULL || b->select->plan->bucket.width == 0) {
+        leaf->is_for_sql = false;
+        return;
+    }
+    influxql_warn_of_nan(b->select->run->context, b->select->source);
+    b->has_nulls = true;
+}
+
 static void take_aggregates(void *batch, int64_t time, const struct influxql_value *values)
 {
     struct batch *b = batch;
@@ -90,7 +102,7 @@ static void take_aggregates(void *batch, int64_t time, const struct influxql_val
         if (values[i].type == INFLUXQL_NULL) {
             b->has_nulls = true;
         } else if (influxql_is_nan(values[i])) {
-            leaf->is_for_sql = false;
+            meet_nan(b, leaf);
         } else {
             influxql_stream_add(a, leaf->stream, b->tags,
                                 (struct influxql_point){time, influxql_keep(a, values[i]), NULL});
@@ -163,6 +175,7 @@ static void reduce_rows(const struct influxql_select *s, const struct leaf *leaf
     for (uint32_t i = 1; call != NULL && i + 1 < call->args.count; i++) {
         sql_list_add(a, &read.values, influxql_arg(call, i)); /* the tags of top() and bottom() */
     }
+    read.selector = call;
     struct influxql_sink reducer =
         influxql_reducer_open(s->run, &(struct influxql_reduction){
                                           .plan = s->plan,
@@ -212,6 +225,8 @@ struct influxql_stream *influxql_compute_calls(const struct influxql_select *s, 
     for (uint32_t i = 0; i < calls.count; i++) {
         leaves[i] = leaf_of(s, calls.items[i], limit);
         leaves[i].stream = &streams[i];
+        streams[i].history =
+            influxql_history_below(s->run, s->plan, s->source, leaves[i].range.first);
         streams[i].points.context = s->run->context;
     }
     for (uint32_t i = 0; i < calls.count && sql_continue(s->run->context); i++) {

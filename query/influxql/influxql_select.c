@@ -3,6 +3,7 @@
  * limits and offsets, and evaluates the output columns. */
 #include "influxql/influxql_select.h"
 
+#include "influxql/influxql_history.h"
 #include "influxql/influxql_stream.h"
 #include "sql/core/sql_guard.h"
 
@@ -162,6 +163,17 @@ static void set_slot(const struct influxql_plan *plan, const struct influxql_exp
     }
 }
 
+/* Whether a call has no value at a time within a frozen bucket, where fill() must invent none. */
+static bool is_unknown(const struct influxql_plan *plan, const struct influxql_history *history,
+                       const struct influxql_point *point, int64_t time)
+{
+    if (history == NULL || plan->statement->fill != INFLUXQL_FILL_NUMBER) {
+        return false;
+    }
+    return point != NULL ? point->value.type == INFLUXQL_NULL
+                         : influxql_history_start(history, time) < time;
+}
+
 static void join_series(struct projection *p, struct input *inputs, struct influxql_value *slots)
 {
     const struct influxql_plan *plan = p->select->plan;
@@ -175,6 +187,10 @@ static void join_series(struct projection *p, struct input *inputs, struct influ
             const struct influxql_point *point =
                 in->at != in->end && in->at->time == time ? in->at++ : NULL;
             set_slot(plan, plan->calls.items[i], point != NULL ? &point->value : NULL, slots);
+            if (is_unknown(plan, in->stream->history, point, time)) {
+                slots[((const struct influxql_expr *)plan->calls.items[i])->slot].type =
+                    INFLUXQL_NULL;
+            }
             others = point != NULL ? point->others : others;
         }
         for (uint32_t i = 0; i < plan->names.count; i++) {

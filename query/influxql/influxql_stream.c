@@ -2,6 +2,7 @@
 /* Streams, fill() and the transformations. influxql_reducer.c has the aggregates and selectors. */
 #include "influxql/influxql_stream.h"
 
+#include "influxql/influxql_history.h"
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 
@@ -74,6 +75,7 @@ static void rewrite(struct step *s, void (*rewrite_series)(struct step *s),
                     struct influxql_stream *stream)
 {
     s->out.points.context = s->run->context;
+    s->out.history = stream->history;
     for (uint32_t i = 0; i < stream->series.count && !sql_failed(s->run->context); i++) {
         const struct influxql_series *series = stream->series.items[i];
         if (!SQL_CHECK(s->run->context, series->first < series->end) ||
@@ -124,10 +126,26 @@ static struct influxql_value interpolate(const struct step *s, size_t next, int6
                                            : influxql_cast(influxql_float(value), a->value.type);
 }
 
+/* Whether an empty bucket may have had points, which a frozen bucket counts at an earlier time. */
+static bool is_counted_earlier(const struct step *s, size_t next, int64_t time)
+{
+    time = time > s->range.first ? time : s->range.first;
+    int64_t start = s->out.history != NULL ? influxql_history_start(s->out.history, time) : time;
+    size_t earlier = s->plan->descends ? next : next - 1;
+    return start < time &&
+           (start < s->range.first ||
+            (earlier < s->count &&
+             s->points[earlier].time >= influxql_bucket_of(s->plan, s->range, start).first));
+}
+
 /* Returns the value of an empty bucket that precedes s->points[next]. */
 static struct influxql_value fill_value(const struct step *s, size_t next, int64_t time)
 {
     const struct influxql_statement *statement = s->plan->statement;
+    if ((statement->fill == INFLUXQL_FILL_NUMBER || statement->fill == INFLUXQL_FILL_NULL) &&
+        is_counted_earlier(s, next, time)) {
+        return (struct influxql_value){INFLUXQL_NULL, .integer = 0};
+    }
     if (statement->fill == INFLUXQL_FILL_NUMBER) {
         return fill_number(statement, s->call->type);
     }

@@ -13,6 +13,8 @@
 /* The most buckets that fill() may produce for one series. */
 enum { INFLUXQL_LIMIT_BUCKETS = 10 * 1000 * 1000 };
 
+struct influxql_history;
+
 struct influxql_point {
     int64_t time;
     struct influxql_value value;
@@ -41,7 +43,8 @@ struct influxql_series {
 /* Initialize it as {.points.context = c}. */
 struct influxql_stream {
     struct influxql_points points;
-    struct sql_list series; /* struct influxql_series; none is empty */
+    struct sql_list series;                 /* struct influxql_series; none is empty */
+    const struct influxql_history *history; /* of the source, for fill(); may be NULL */
 };
 
 /* Appends a point. Starts a new series if the pointer 'tags' differs from that of the previous

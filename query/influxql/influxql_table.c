@@ -7,6 +7,7 @@
 
 #include "base/text/quote.h"
 #include "base/text/utc_text.h"
+#include "influxql/influxql_history.h"
 #include "sql/core/sql_guard.h"
 #include "tsdb/catalog/table.h"
 
@@ -31,6 +32,8 @@ struct query {
     size_t output_count;
     int64_t unit_ns; /* nanoseconds per unit of the time column; 0: it is a timestamp */
     bool tests_rows;
+    bool reads_buckets; /* a row before 'boundary' stands for a frozen bucket */
+    int64_t boundary;
 
     struct sql_arena series_arena;
     struct bytes *tags; /* tag values of the current series; NULL before the first series */
@@ -110,6 +113,9 @@ static void take_row(struct query *q, struct sql_batch batch, size_t row)
     for (size_t i = 0; i < q->output_count; i++) {
         q->values[i] = value_of(&q->outputs[i], batch, row);
     }
+    if (q->reads_buckets && time < q->boundary && influxql_is_nan(q->values[0])) {
+        influxql_warn_of_nan(q->run->context, q->measurement->name);
+    }
     if (!q->tests_rows ||
         influxql_holds(q->read->filter.condition, q->values + q->read->values.count)) {
         note_series(q, batch, row);
@@ -150,7 +156,7 @@ static void run_query(struct query *q, struct buf *text)
         struct sql_statement *statement = parsed.items[0];
         statement->explain = run->statement->explains;
         statement->analyze = run->statement->analyzes;
-        bound = sql_bind(&arena, statement, NULL);
+        bound = sql_bind(&arena, statement, &(struct sql_bind_options){.wants_history = true});
     }
     buf_deinit(text);
     if (bound != NULL) {
@@ -294,6 +300,60 @@ static const char *time_sql(struct sql_arena *a, const struct influxql_measureme
                                          : m->time->sql;
 }
 
+static const char *aggregate_sql(struct sql_arena *a, const struct influxql_column *column,
+                                 const struct influxql_function *f);
+static void run_aggregates(struct query *q, struct buf *text);
+
+/* Whether the history has the one value of each bucket that the read's selector can choose. */
+static bool selects_from_history(const struct query *q)
+{
+    const struct influxql_read *read = q->read;
+    if (read->selector == NULL || q->tests_rows) {
+        return false;
+    }
+    enum influxql_function_id id = read->selector->function->id;
+    bool can = id == INFLUXQL_MIN || id == INFLUXQL_MAX ||
+               ((id == INFLUXQL_FIRST || id == INFLUXQL_LAST) &&
+                q->measurement->time->sql_type == SQL_TIMESTAMPTZ);
+    for (uint32_t i = 1; i < read->values.count; i++) {
+        can &= q->outputs[i].is_tag || q->outputs[i].column == 0;
+    }
+    return can;
+}
+
+/* Reads the selected value of each frozen bucket, and the rows after them. */
+static void read_with_history(struct query *q, const struct influxql_history *h, const char *where)
+{
+    struct sql_arena *a = q->run->arena;
+    const struct influxql_measurement *m = q->measurement;
+    const char *time = m->time->sql;
+    char boundary[UTC_TEXT_SIZE];
+    size_t value = q->outputs[0].column;
+    const char *type = m->time->sql_type == SQL_TIMESTAMP ? "timestamp" : "timestamptz";
+    const char *bucket = sql_printf(a, "time_bucket(INTERVAL '%" PRId64 " ns', %s, '%s'::%s(9))",
+                                    h->width, time, utc_text_print(h->boundary, 9, boundary), type);
+    const char *selected =
+        aggregate_sql(a, column_of(m, q->read->values.items[0]), q->read->selector->function);
+    struct buf text = {0};
+    buf_printf(&text, "SELECT %s", bucket);
+    for (uint32_t i = 1; i < q->items.count; i++) {
+        buf_printf(&text, ", %s", i == value ? selected : sql_name_at(q->items, i));
+    }
+    buf_printf(&text, " FROM %s WHERE %s AND %s < '%s' GROUP BY 1", m->sql, where, time, boundary);
+    for (uint32_t i = 1; i < q->items.count; i++) {
+        if (i != value) {
+            buf_printf(&text, ", %u", i + 1);
+        }
+    }
+    buf_printf(&text, " UNION ALL SELECT ");
+    print_items(q, 0, q->items.count, &text);
+    buf_printf(&text, " FROM %s WHERE %s AND %s >= '%s'", m->sql, where, time, boundary);
+    print_keys(q, " ORDER BY ", true, direction_of(q->read), &text);
+    q->boundary = h->boundary;
+    q->reads_buckets = true;
+    run_aggregates(q, &text);
+}
+
 void influxql_table_read(struct influxql_run *run, const struct influxql_measurement *m,
                          const struct influxql_read *read, struct influxql_sink sink)
 {
@@ -310,6 +370,11 @@ void influxql_table_read(struct influxql_run *run, const struct influxql_measure
     add_names(&q, read->values);
     if (q.tests_rows) {
         add_names(&q, read->filter.names);
+    }
+    const struct influxql_history *history = influxql_history_of(run, m, read->filter.range.first);
+    if (history != NULL && selects_from_history(&q)) {
+        read_with_history(&q, history, sql_printf(run->arena, "%s%s", where, required));
+        return;
     }
     bool has_limit = read->limit > 0 && read->limit <= INT64_MAX && !q.tests_rows;
     bool ranks = has_limit && q.key_count > 0;
@@ -510,6 +575,11 @@ struct sql_list influxql_table_series(struct influxql_run *run,
     if (!influxql_filter_print(run->arena, filter, m, of_series, &text) && !of_series) {
         sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "this statement can only compare tags and the time with values");
+    }
+    if (influxql_history_of(run, m, INT64_MIN) != NULL) {
+        /* With a lower bound and groups, SQL also finds the series that have only history. */
+        buf_printf(&text, " AND %s >= '-infinity'%s", m->time->sql,
+                   q.key_count == 0 ? " GROUP BY 1" : "");
     }
     print_keys(&q, " GROUP BY ", false, "", &text);
     print_keys(&q, " ORDER BY ", false, "", &text);

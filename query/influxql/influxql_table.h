@@ -24,6 +24,9 @@ struct influxql_read {
     /* A row is returned only if it has a non-null field among this many leading 'values'. */
     uint32_t required_count;
     uint64_t limit; /* rows needed per series, beyond which rows may be omitted; 0: no limit */
+    /* The call that gets the rows, or NULL. For min(), max(), first() and last() with no other
+     * values than tags, each frozen bucket of the history gives one row, at its start. */
+    const struct influxql_expr *selector;
 };
 
 void influxql_table_read(struct influxql_run *run, const struct influxql_measurement *m,

@@ -161,6 +161,7 @@ static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *stat
         .arena = a, .explain = statement->explain, .analyze = statement->analyze};
     p->explain_flags = statement->explain_flags;
     p->may_define = options != NULL && options->may_define;
+    p->wants_history = options != NULL && options->wants_history;
     *b = (struct sql_binder){
         .context = a->context, .arena = a, .program = p, .top = statement->select, .rules = rules};
     struct sql_result result = bind_statement(b, statement, options != NULL ? options : &defaults);

@@ -163,11 +163,19 @@ static void skip_gap(struct group_scan *g)
 {
     struct time_windows *w = &g->windows;
     int64_t at = 0;
-    if (w->ended || g->gave || rollup_plan_has_frozen(g->request->rollup)) {
+    const struct rollup_plan *plan = g->request->rollup;
+    bool has_frozen = rollup_plan_has_frozen(plan);
+    if (w->ended || g->gave || (has_frozen && !plan->is_history)) {
         return;
     }
-    w->ended = !series_span_nearest(g->view, g->request->table, &g->groups, w->down,
-                                    w->down ? w->until : w->from, &at);
+    int64_t time = w->down ? w->until : w->from;
+    int64_t bucket = 0;
+    w->ended = !series_span_nearest(g->view, g->request->table, &g->groups, w->down, time, &at);
+    if (has_frozen && rollup_plan_nearest_frozen(plan, w->down, time, &bucket) &&
+        (w->ended || (w->down ? bucket > at : bucket < at))) {
+        w->ended = false;
+        at = bucket;
+    }
     time_windows_skip(w, at);
 }
 

@@ -10,6 +10,7 @@
 #include "tsdb/query/row_scan.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/query/time_scan.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_plan.h"
 
 struct tsdb_scan {
@@ -52,7 +53,10 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
     struct tsdb_scan *s = mem_zalloc(sizeof *s);
     enum err_code code = scan_request_init(&s->request, v->version->catalog, query, e);
     if (code == ERR_OK) {
-        code = rollup_plan_choose(&s->request, v, query->rollup_id, query->without_rollups, e);
+        code =
+            query->reads_history && query->partial
+                ? rollup_plan_history(&s->request, v, query->without_rollups, e)
+                : rollup_plan_choose(&s->request, v, query->rollup_id, query->without_rollups, e);
     }
     if (code != ERR_OK) {
         scan_request_deinit(&s->request);
@@ -110,6 +114,15 @@ struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s)
     return p == NULL ? (struct rollup_use){0}
                      : (struct rollup_use){p->levels[0].view, atomic_load(&p->stored_count),
                                            atomic_load(&p->computed_count)};
+}
+
+void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out)
+{
+    const struct scan_request *r = &s->request;
+    const struct history_spans h = history_spans_of(s->view, r->table);
+    if (!r->empty && history_may_have(s->view, &h, r->from, r->until)) {
+        history_print_warning(&h, r->table, "a scan reads only rows. Use an aggregate in SQL", out);
+    }
 }
 
 bool tsdb_scan_is_long(const struct tsdb_scan *s)

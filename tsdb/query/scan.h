@@ -58,6 +58,10 @@ struct rollup_use {
 };
 struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s);
 
+/* For a client other than SQL. Appends a warning if the range has times that only the table's
+ * history has. */
+void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out);
+
 /* --- scheduling --- */
 
 /* Whether a batch may take much longer to produce than to send, as with aggregates,

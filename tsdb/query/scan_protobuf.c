@@ -266,5 +266,13 @@ enum err_code tsdb_scan_next(struct tsdb_scan *s, size_t size_max, struct buf *r
     if (code == ERR_OK) {
         scan_response_encode(batch, response);
     }
+    if (code == ERR_OK && batch->first) {
+        struct buf warning = {0};
+        tsdb_scan_print_warning(s, &warning);
+        if (warning.size > 0) {
+            wire_put_bytes(response, PB_SCAN_RESPONSE_WARNING, buf_bytes(&warning));
+        }
+        buf_deinit(&warning);
+    }
     return code;
 }

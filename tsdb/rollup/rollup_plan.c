@@ -4,6 +4,8 @@
 #include "tsdb/rollup/rollup_plan.h"
 
 #include "base/mem.h"
+#include "tsdb/catalog/history.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup.h"
 
 static bool can_answer(const struct rollup_definition *d, const struct scan_request *r)
@@ -125,6 +127,36 @@ enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view 
     return ERR_OK;
 }
 
+enum err_code rollup_plan_history(struct scan_request *r, const struct tsdb_view *v,
+                                  bool without_rollups, struct err *e)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(v->version->catalog, r->table, levels);
+    struct buf why = {0};
+    bool can = count > 0;
+    for (size_t i = 0; can && i < count; i++) {
+        can = history_can_answer(levels[i], r, &why);
+    }
+    buf_deinit(&why);
+    if (!can) {
+        return err_set(e, ERR_INVALID, "the history of \"%s\" cannot answer this scan",
+                       r->table->name);
+    }
+    struct rollup_plan *p = arena_array(&r->arena, 1, sizeof *p);
+    p->reads_frozen = true;
+    p->is_history = true;
+    add_levels(p, v, levels[count - 1],
+               without_rollups || rollup_source_is_changed(v, r->table->id));
+    for (size_t i = 0; i < p->level_count && r->scale.width != 0; i++) {
+        struct rollup_level *l = &p->levels[i];
+        if (!rollup_divides(&l->view->declared.rollup, r->scale.width, r->scale.origin)) {
+            l->end = l->state->frozen;
+        }
+    }
+    r->rollup = p->level_count > 0 ? p : NULL;
+    return ERR_OK;
+}
+
 void rollup_plan_for_states(struct rollup_plan *p, const struct tsdb_view *v,
                             const struct rollup_demand *demand)
 {
@@ -156,6 +188,22 @@ bool rollup_plan_has_frozen(const struct rollup_plan *p)
         }
     }
     return false;
+}
+
+bool rollup_plan_nearest_frozen(const struct rollup_plan *p, bool down, int64_t time, int64_t *out)
+{
+    const struct rollup_state *source = NULL; /* of 'time', or else of the last frozen time */
+    for (size_t i = 0; i < p->level_count && (source == NULL || source->frozen <= time); i++) {
+        const struct rollup_state *s = p->levels[i].state;
+        source = s->frozen > (source != NULL ? source->frozen : INT64_MIN) ? s : source;
+    }
+    if (source == NULL || (!down && time >= source->frozen)) {
+        return false;
+    }
+    *out =
+        down ? rollup_round_down(&source->scale, time < source->frozen ? time : source->frozen - 1)
+             : rollup_round_up(&source->scale, time);
+    return true;
 }
 
 void rollup_plan_add_span(struct series_span *x, const struct tsdb_view *v,

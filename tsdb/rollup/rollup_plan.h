@@ -29,6 +29,7 @@ struct rollup_level {
 
 struct rollup_plan {
     bool reads_frozen;
+    bool is_history;
     struct rollup_level levels[ROLLUP_LEVELS_MAX];
     size_t level_count;
     _Atomic uint64_t stored_count; /* statistics for struct rollup_use */
@@ -40,6 +41,11 @@ struct rollup_plan {
 MUST_CHECK enum err_code rollup_plan_choose(struct scan_request *r, const struct tsdb_view *v,
                                             uint64_t rollup_id, bool without_rollups,
                                             struct err *e);
+
+/* Sets r->rollup to all levels of the table's history (history_read.h). A frozen bucket counts at
+ * its start, whatever the buckets of the scan are. ERR_INVALID: the levels cannot answer. */
+MUST_CHECK enum err_code rollup_plan_history(struct scan_request *r, const struct tsdb_view *v,
+                                             bool without_rollups, struct err *e);
 
 /* A request to read from state views, the materialized views whose buckets the SQL executor
  * computes. */
@@ -62,6 +68,10 @@ void rollup_plan_for_states(struct rollup_plan *p, const struct tsdb_view *v,
 
 /* Whether the scan may give buckets at times that have no rows any more. 'p' may be NULL. */
 bool rollup_plan_has_frozen(const struct rollup_plan *p);
+
+/* Finds the nearest time from 'time' on, or with 'down' back, at which a frozen bucket may start.
+ * Returns false if there is none. */
+bool rollup_plan_nearest_frozen(const struct rollup_plan *p, bool down, int64_t time, int64_t *out);
 
 /* Extends the estimate 'x' of the series' rows by their frozen buckets. */
 void rollup_plan_add_span(struct series_span *x, const struct tsdb_view *v,

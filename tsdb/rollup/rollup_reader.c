@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_pieces.h"
 #include "tsdb/rollup/rollup_words.h"
@@ -22,6 +23,7 @@ struct further {
 struct level_reader {
     struct scan_request request; /* scans the view's store table */
     size_t *columns;             /* for each aggregate, the column of its first word in 'rows' */
+    struct aggregate *stored;    /* for each aggregate, the one whose words are read */
     struct further *further;     /* for each aggregate */
     struct series_reader *reader;
     struct rows rows;
@@ -51,15 +53,17 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
 {
     const struct rollup_definition *d = &level->view->declared.rollup;
     bool is_read[ROLLUP_WORDS_MAX] = {false};
+    l->stored = mem_array(r->aggregate_count, sizeof *l->stored);
     l->further = mem_array(r->aggregate_count, sizeof *l->further);
     for (size_t i = 0; i < r->aggregate_count; i++) {
-        size_t word = rollup_word_of(d, &r->aggregates[i]);
+        l->stored[i] = history_stored_aggregate(r, i);
+        size_t word = rollup_word_of(d, &l->stored[i]);
         CHECK(word != SIZE_MAX);
-        for (size_t k = 0; k < rollup_state_word_count(&r->aggregates[i]); k++) {
+        for (size_t k = 0; k < rollup_state_word_count(&l->stored[i]); k++) {
             is_read[word + k] = true;
         }
         struct further *f = &l->further[i];
-        f->count = rollup_further_words(d, &r->aggregates[i], f->columns);
+        f->count = rollup_further_words(d, &l->stored[i], f->columns);
         for (size_t k = 0; k < f->count; k++) {
             is_read[f->columns[k]] = is_read[f->columns[k] + 1] = true;
         }
@@ -77,7 +81,7 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
     }
     l->columns = arena_array(&own->arena, r->aggregate_count, sizeof *l->columns);
     for (size_t i = 0; i < r->aggregate_count; i++) {
-        l->columns[i] = column_of_word[rollup_word_of(d, &r->aggregates[i])];
+        l->columns[i] = column_of_word[rollup_word_of(d, &l->stored[i])];
         for (size_t k = 0; k < l->further[i].count; k++) {
             l->further[i].columns[k] = column_of_word[l->further[i].columns[k]];
         }
@@ -111,6 +115,7 @@ void rollup_reader_close(struct rollup_reader *r)
         struct level_reader *l = &r->levels[i];
         series_reader_close(l->reader);
         rows_deinit(&l->rows);
+        mem_free(l->stored);
         mem_free(l->further);
         scan_request_deinit(&l->request);
     }
@@ -168,6 +173,9 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
 {
     const struct rows *rows = &l->rows;
     for (size_t row = 0; row < rows->count; row++) {
+        if (r->request->predicate_count > 0 && rows->columns[l->columns[0]].words[row] == 0) {
+            continue; /* no row of the bucket passes IS NOT NULL */
+        }
         enum err_code code = buckets_add_empty(out, group, rows->times[row], e);
         if (code != ERR_OK) {
             return code;
@@ -176,7 +184,10 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
         for (size_t i = 0; i < r->request->aggregate_count; i++) {
             const struct aggregate *a = &r->request->aggregates[i];
             struct aggregate_state s;
-            rollup_state_of_words(a, rows, l->columns[i], row, &s);
+            rollup_state_of_words(&l->stored[i], rows, l->columns[i], row, &s);
+            if (l->stored[i].function != a->function) {
+                s = (struct aggregate_state){.count = 1, .extreme = (uint64_t)s.end.time};
+            }
             if (l->further[i].count > 0) {
                 rollup_state_complete(a, rows, l->further[i].columns, row, &s);
             }

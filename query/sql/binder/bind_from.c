@@ -8,6 +8,7 @@
 #include "sql/binder/sql_notes.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
+#include "tsdb/catalog/history.h"
 
 /* What an item of FROM can see outside itself. */
 struct surroundings {
@@ -130,6 +131,11 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
         return (struct sql_result){plan, plan->defined};
     }
     sql_list_add(b->arena, &b->program->tables, (void *)(uintptr_t)t);
+    if (b->program->wants_history && !from->is_target && !table_has_row_ids(t)) {
+        plan->scan.history.is_wanted = true;
+        plan->scan.history.has_levels = table_has_history(t);
+        b->program->has_history |= table_has_history(t);
+    }
     result.plan = plan;
     for (size_t i = 0; i < table_declared_count(t); i++) {
         struct stored_index index = table_stored_index(t, (struct declared_index){i});

@@ -85,6 +85,12 @@ static bool finish_sum(struct sql_call *call, void *state)
         call->result.real = average ? t->real / (double)t->count : t->real;
         return true;
     }
+    if (call->result_type == SQL_FLOAT4) {
+        call->result.real = (double)(float)t->real;
+        return !isinf(call->result.real) || isinf(t->real) ||
+               sql_fail(call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+                        "value out of range: overflow");
+    }
     sql_wide sum = ((int64_t)t->high * ((sql_wide)1 << 64)) + t->low;
     if (call->result_type == SQL_INT8) {
         call->result.integer = (int64_t)t->low;

@@ -5,6 +5,7 @@
  * Joins and filters may lie between the two, if they read only tags and buckets of that scan. They
  * then keep, drop or repeat a partial result as they would each of its rows. */
 #include "sql/catalog/sql_stored_type.h"
+#include "sql/core/sql_strings.h"
 #include "sql/planner/push_down.h"
 #include "tsdb/query/query.h"
 
@@ -235,6 +236,10 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
     /* sum(float4) is not pushed down, because it must round to float4 after each row. */
     bool same = sql_is_by_value(sql_type_storage(column->type)) &&
                 (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
+    if (s->scan.history.has_levels) { /* history has no other way to answer these */
+        same |= column->type == SQL_FLOAT4 || form->partial == AGGREGATE_FIRST ||
+                form->partial == AGGREGATE_LAST;
+    }
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
 }
 
@@ -248,6 +253,11 @@ static void split_call(struct splitter *s, struct sql_plan_call *call)
     if (column == NULL) {
         s->failed |= !ignores_repeats(call);
         sql_call_visit(call, group_by, s);
+        if (s->failed && s->scan.history.has_levels) {
+            s->scan.history.obstacle =
+                sql_printf(p->arena, "it does not store %s()%s", call->call->function->name,
+                           form != NULL ? " of this expression" : "");
+        }
         return;
     }
     if (call->filter != NULL) {
@@ -320,11 +330,17 @@ static bool push_into_scan(struct sql_program *p, struct sql_plan *plan, struct 
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         sql_list_add(p->arena, &calls, lower_call(&s, plan->calls.items[i]));
     }
-    if (push_newest(&s, keys, calls)) {
+    bool is_newest = push_newest(&s, keys, calls);
+    if (is_newest) {
         scan->scan.newest = true;
         scan->scan.newest_of_all =
             way == NULL && keys.count == 0 && need_only_latest_time(&s, calls);
-        return true;
+        if (!sql_may_read_history(&s.scan)) {
+            scan->scan.history.obstacle = SQL_HISTORY_NEEDS_TIME;
+            return true;
+        }
+        s.scan.newest_of_all = scan->scan.newest_of_all;
+        s.scan.history.newest_suffices = true;
     }
     for (uint32_t i = 0; i < keys.count && !s.failed; i++) {
         struct sql_expr *key = keys.items[i];
@@ -334,7 +350,8 @@ static bool push_into_scan(struct sql_program *p, struct sql_plan *plan, struct 
         split_call(&s, calls.items[i]);
     }
     if (s.failed || s.scan.aggregates.count > AGGREGATE_COUNT_MAX) {
-        return false;
+        scan->scan.history.obstacle = s.scan.history.obstacle;
+        return is_newest;
     }
     if (s.scan.aggregates.count == 0) {
         (void)add_partial(&s, AGGREGATE_COUNT, scan->defined.items[0], false);
@@ -366,7 +383,8 @@ static bool push_below_joins(struct join_search *j, struct sql_plan *plan, const
     }
     struct way way = {plan, above != NULL && above->is_padded, above};
     if (plan->kind == SQL_PLAN_FILTER) {
-        return (plan->left->kind == SQL_PLAN_JOIN || sql_reads_rollup(plan)) &&
+        return (plan->left->kind == SQL_PLAN_JOIN || sql_reads_rollup(plan) ||
+                plan->left->scan.history.has_levels) &&
                push_below_joins(j, plan->left, &way);
     }
     if (plan->kind != SQL_PLAN_JOIN || plan->correlation.slots.count > 0) {

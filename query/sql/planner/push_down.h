@@ -11,7 +11,7 @@
  *                are joined on series and time in their stored order
  *
  * A value may be any expression that is the same for all rows, so it is known only when the scan
- * starts. With the setting push_down_off, this is done only for materialized views. */
+ * starts. With the setting push_down_off, this is done only for materialized views and history. */
 #ifndef TIDEMARK_SQL_PLANNER_PUSH_DOWN_H
 #define TIDEMARK_SQL_PLANNER_PUSH_DOWN_H
 
@@ -118,6 +118,9 @@ struct sql_expr *sql_bucket_input(const struct sql_expr *bucket); /* returns the
 void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct table *view);
 /* Whether the node is a scan of a materialized view's buckets, or a filter above such a scan. */
 bool sql_reads_rollup(const struct sql_plan *plan);
+/* Whether the table has KEEP, and the scan has a time bucket or a lower bound on the time. */
+bool sql_may_read_history(const struct sql_scan *scan);
+#define SQL_HISTORY_NEEDS_TIME "the query has neither a time bucket nor a lower bound on the time"
 /* Whether the time range of a scan can take the place of a condition. */
 bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struct sql_expr *e);
 /* Pushes conditions into a scan that has a struct sql_state_read. Returns the conditions that were

@@ -74,7 +74,8 @@ static uint32_t provide_by_scan(struct sql_program *p, struct sql_plan *plan,
     if (by_time && sql_expr_equal(key_value(r->keys, leading), time)) {
         count = skip_tags(p, plan, r->keys, count);
     }
-    if (count < r->count_min || plan->scan.keys.count > 0 || plan->scan.rollup.states != NULL) {
+    if (count < r->count_min || plan->scan.keys.count > 0 || plan->scan.rollup.states != NULL ||
+        plan->scan.history.newest_suffices) {
         return 0;
     }
     for (uint32_t i = 0; i < count; i++) {

@@ -118,6 +118,7 @@ void sql_read_through(struct sql_program *p, struct sql_plan *plan, const struct
         }
     }
     plan->scan.rollup = (struct sql_rollup_read){.view = view, .buckets = buckets};
+    plan->scan.history = (struct sql_history_read){0};
 }
 
 void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan, struct sql_list conditions)
@@ -137,6 +138,16 @@ void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan, struct 
             }
         }
     }
+}
+
+bool sql_may_read_history(const struct sql_scan *scan)
+{
+    bool is_by_time = scan->buckets.count > 0;
+    for (uint32_t i = 0; i < scan->pushed.count; i++) {
+        const struct sql_pushed *test = scan->pushed.items[i];
+        is_by_time |= test->source == 0 && (test->comparison & SQL_LESS) == 0;
+    }
+    return scan->history.has_levels && is_by_time;
 }
 
 bool sql_is_time_bound(struct sql_program *p, const struct sql_plan *scan, struct sql_expr *e)

@@ -274,7 +274,7 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
             return sql_plan_filter(p, rewrite(p, plan, (struct sql_list){0}), conditions);
         }
     }
-    bool pushes = !p->arena->context->settings->push_down_off;
+    bool pushes = !p->arena->context->settings->push_down_off || p->has_history;
     if (plan->kind == SQL_PLAN_SCAN &&
         (pushes || plan->scan.rollup.states != NULL || plan->scan.rollup.view != NULL)) {
         return sql_plan_filter(p, plan, push_into_scan(p, plan, conditions));

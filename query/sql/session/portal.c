@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "sql/core/sql_remarks.h"
 #include "sql/planner/sql_plan.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_single_statement.h"
@@ -271,6 +272,17 @@ static void warn_of_skipped_time(const struct sql_execution *x)
     buf_deinit(&text);
 }
 
+static void send_remarks(const struct sql_execution *x)
+{
+    const struct sql_remark *r = NULL;
+    while (!sql_failed(x->context) && (r = sql_remark_take(x->context)) != NULL) {
+        bool warns = r->kind == SQL_REMARK_INCOMPLETE;
+        sql_session_notice(x->session, warns ? "WARNING" : "NOTICE",
+                           warns ? SQLSTATE_WARNING : SQLSTATE_SUCCESSFUL_COMPLETION, "%s",
+                           r->text);
+    }
+}
+
 bool sql_portal_start(struct sql_portal *portal)
 {
     CHECK(portal->state == SQL_PORTAL_READY);
@@ -299,6 +311,7 @@ bool sql_portal_start(struct sql_portal *portal)
     if (x->context->skipped.is_stored && !sql_failed(x->context)) {
         warn_of_skipped_time(x);
     }
+    send_remarks(x);
     if (portal->shape.returns_rows) {
         portal->vectors = sql_new(x->arena, portal->shape.column_count, sizeof *portal->vectors);
     }
@@ -385,6 +398,7 @@ static size_t take_streamed(struct sql_portal *portal, size_t wanted)
         if (!x->next(x->source, wanted, &portal->batch)) {
             portal->batch.row_count = 0;
         }
+        send_remarks(x);
     }
     size_t first = portal->batch_taken;
     size_t left = portal->batch.row_count - first;

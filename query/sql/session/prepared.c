@@ -98,6 +98,7 @@ const struct sql_query *sql_binding_statement(struct sql_binding *b,
                                        .targets = targets,
                                        .target_count = target_count,
                                        .may_define = b->may_define,
+                                       .wants_history = true,
                                        .is_part = b->is_part,
                                        .outer_with = b->outer_with};
     if (b->session != NULL) {

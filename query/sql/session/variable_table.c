@@ -301,6 +301,8 @@ static const struct sql_variable_definition definitions[] = {
     {"query_rewrites", "on", read_bool, NULL, false,
      "Whether joins are reordered and subqueries become joins. Answers are the same without it."},
     {"random_page_cost", "4", read_text, NULL, false, NO_EFFECT},
+    {"read_history", "on", read_bool, NULL, false,
+     "Whether aggregates take expired times from the history of a table with KEEP."},
     {"row_security", "on", read_bool, NULL, false, NO_EFFECT},
     {"search_path", "\"$user\", public", read_text, NULL, false,
      "Stored tables are always found in the schema public, whatever the value."},

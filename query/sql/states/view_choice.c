@@ -292,6 +292,10 @@ static const char *judge_view(struct choice *c, const struct table *view)
     if (c->program->arena->context->settings->push_down_off) {
         return "push_down is off";
     }
+    if (has_states && c->pushes_conditions && c->pushed.aggregates.count > 0 &&
+        sql_may_read_history(&c->pushed)) {
+        return "the table's history gives the result";
+    }
     if (c->pushed.newest) {
         return "the newest rows give the result";
     }

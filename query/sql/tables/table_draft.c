@@ -132,6 +132,7 @@ static const struct table *rewrite(struct table_draft *d)
     table_unref(ordered);
     struct sql_select *select = sql_select_of(a, values);
     select->from = sql_new(a, 1, sizeof *select->from);
+    select->from->is_target = true;
     select->from->table =
         (struct sql_table_name){d->before->database, "public", d->before->name, 0};
     struct sql_list converted = {0};

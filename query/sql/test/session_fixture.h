@@ -25,6 +25,8 @@ struct session_client {
     bool described; /* the running statement has a result */
     char tag[64];   /* of the last statement */
     char message[SQL_ERROR_TEXT_SIZE];
+    /* The notice that names a view with expired times. It is not part of the output. */
+    char advice[SQL_ERROR_TEXT_SIZE];
     char hint[SQL_ERROR_TEXT_SIZE];
     char where[SQL_ERROR_TEXT_SIZE];
     char routine[64];
@@ -76,6 +78,10 @@ static void session_client_complete(void *self, const char *tag)
 static void session_client_report(void *self, const struct sql_report *r)
 {
     struct session_client *c = self;
+    if (strstr(r->message, "the query reaches expired times") == r->message) {
+        (void)snprintf(c->advice, sizeof c->advice, "%s", r->message);
+        return;
+    }
     buf_printf(&c->output, "%s %s\n", r->severity, r->state);
     (void)snprintf(c->message, sizeof c->message, "%s", r->message);
     (void)snprintf(c->hint, sizeof c->hint, "%s", r->hint);
@@ -206,6 +212,7 @@ UNUSED_OK static const char *session_output(struct session_client *c)
 UNUSED_OK static const char *session_run(struct session_client *c, const char *text)
 {
     c->message[0] = 0;
+    c->advice[0] = 0;
     sql_session_query(c->session, bytes_str(text));
     return session_output(c);
 }

@@ -59,8 +59,14 @@ bool sql_request_partials(struct sql_operator *op, struct tsdb_query *query)
     const struct sql_scan *scan = &op->plan->scan;
     const struct table *t = scan->table;
     if (scan->buckets.count > 0 && !set_buckets(op, query)) {
-        return false;
+        if (!query->reads_history) {
+            return false;
+        }
+        /* History has no rows, so each time becomes a bucket. */
+        query->has_bucket = true;
+        query->bucket = (struct bucket_scale){1, 0};
     }
+    query->without_rollups |= scan->history.has_levels && op->run->context->settings->push_down_off;
     struct bytes *tags = sql_new(&op->arena, scan->tags.count, sizeof *tags);
     for (uint32_t i = 0; i < scan->tags.count; i++) {
         tags[i] = bytes_str(
@@ -143,7 +149,13 @@ void sql_emit_partial(struct sql_reader *r, size_t index)
     struct sql_stored_type type = sql_stored_type_of(scan->table, table_column_index(a->source));
     struct sql_stored_type time = sql_stored_type_of(scan->table, table_column_index(0));
     emit(r, a->count, counts, NULL);
-    if (a->value != NULL) {
+    if (a->value != NULL && value_is_long(type.stored)) {
+        for (size_t i = 0; i < r->count; i++) {
+            words[i] = nulls[i] ? 0 : words[i];
+        }
+        struct sql_vector texts = sql_reader_texts(r, &type, words, nulls);
+        emit(r, a->value, texts.values, texts.nulls);
+    } else if (a->value != NULL) {
         emit(r, a->value, carries != NULL ? as_values(words) : sql_reader_values(r, &type, words),
              nulls);
     }

@@ -238,7 +238,14 @@ struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
         v.values = sql_reader_values(r, type, words);
         return v;
     }
-    v.values = sql_scan_texts(&r->op->scratch, r->batch->strings, words, r->count);
+    return sql_reader_texts(r, type, words, v.nulls);
+}
+
+struct sql_vector sql_reader_texts(struct sql_reader *r, const struct sql_stored_type *type,
+                                   const uint64_t *handles, const uint8_t *nulls)
+{
+    struct sql_vector v = {sql_scan_texts(&r->op->scratch, r->batch->strings, handles, r->count),
+                           nulls};
     return type->is_declared && type->type != SQL_VARCHAR ? decode_repeats(r, type, v) : v;
 }
 

@@ -75,9 +75,9 @@ static void find(struct lister *l, struct tsdb_query query)
     query.columns = &time;
     query.column_count = 1;
     /* If a tag expression can fail, list only series with selected rows, so that no other series
-     * fails the statement. A materialized view is the exception, because a series without rows may
+     * fails the statement. Views and history are the exception, because a series without rows may
      * have buckets. */
-    query.newest = l->may_fail && op->plan->scan.rollup.view == NULL;
+    query.newest = l->may_fail && op->plan->scan.rollup.view == NULL && !query.reads_history;
     query.series_only = !query.newest;
     if (l->may_fail) { /* includes casts to JSON, for which the label index may help */
         sql_narrow_by_labels(op, &query);

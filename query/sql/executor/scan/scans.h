@@ -51,6 +51,9 @@ void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, si
  * itself. */
 const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_stored_type *type,
                                          const uint64_t *words);
+/* The same for handles of the batch's strings. */
+struct sql_vector sql_reader_texts(struct sql_reader *r, const struct sql_stored_type *type,
+                                   const uint64_t *handles, const uint8_t *nulls);
 
 /* --- scan_texts.c --- */
 

@@ -4,7 +4,7 @@
  * An order by tags and then by time needs the rows of some series merged. The operator then runs
  * one scan for each such set of series. An index of an ordinary table may also require several
  * scans. */
-#include "sql/executor/scan/scans.h"
+#include "sql/executor/scan/scan_history.h"
 #include "sql/executor/sql_slices.h"
 #include "tsdb/query/series_span.h"
 
@@ -21,6 +21,7 @@ struct table_scan {
     struct tsdb_query cold_rest; /* 'query', restricted to the times of the cold parts */
     struct sql_key_reader keys;
     struct sql_unstored_reader unstored;
+    struct sql_history_scan history;
     struct sql_reader reader;
 };
 
@@ -42,7 +43,7 @@ static void request_rows(struct table_scan *s)
     names[0] = bytes_str(t->columns[0].name);
     s->query.columns = names;
     s->query.column_count = 1;
-    s->query.newest = plan->scan.newest;
+    s->query.newest = plan->scan.newest || plan->scan.history.newest_suffices;
     s->query.ignores_times = plan->scan.aggregates.count == 0;
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         request_column(s, names, sql_info(s->op.run->program, plan->columns.items[i])->source);
@@ -76,6 +77,19 @@ static void put_off_cold_times(struct table_scan *s)
     q->from = last + 1;
 }
 
+static bool request_partials(struct table_scan *s)
+{
+    const struct sql_scan *scan = &s->op.plan->scan;
+    if (scan->aggregates.count == 0 || (scan->history.newest_suffices && !s->query.reads_history) ||
+        !sql_request_partials(&s->op, &s->query)) {
+        return false;
+    }
+    for (uint32_t i = 0; i < scan->tags.count; i++) {
+        s->places[sql_info(s->op.run->program, scan->tags.items[i])->source] = i;
+    }
+    return true;
+}
+
 static void prepare(struct table_scan *s)
 {
     struct sql_operator *op = &s->op;
@@ -84,6 +98,7 @@ static void prepare(struct table_scan *s)
     if (!sql_scan_filters(op, &s->query)) {
         return;
     }
+    sql_history_begin(&s->history, op, &s->query);
     s->places = sql_new(&op->arena, t->column_count + t->tag_count, sizeof *s->places);
     if (plan->scan.rollup.states != NULL) {
         s->more = sql_unstored_begin(&s->unstored, op, &s->query);
@@ -103,11 +118,7 @@ static void prepare(struct table_scan *s)
         s->query.tag_filter_count = 0;
         op->run->counts[plan->id].series += s->list.count;
     }
-    if (plan->scan.aggregates.count > 0 && sql_request_partials(op, &s->query)) {
-        for (uint32_t i = 0; i < plan->scan.tags.count; i++) {
-            s->places[sql_info(op->run->program, plan->scan.tags.items[i])->source] = i;
-        }
-    } else {
+    if (!request_partials(s)) {
         request_rows(s);
         sql_scan_sieves(op, s->places, &s->query);
     }
@@ -193,12 +204,9 @@ static void emit_columns(struct table_scan *s)
     }
 }
 
-static size_t scan_next(struct sql_operator *op)
+static size_t read_next(struct table_scan *s)
 {
-    struct table_scan *s = (struct table_scan *)op;
-    if (!op->started) {
-        prepare(s);
-    }
+    const struct sql_operator *op = &s->op;
     size_t count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
     while (count == 0 && (s->more || s->has_cold_rest) && !sql_failed(op->run->context)) {
         if (!s->more) {
@@ -215,6 +223,36 @@ static size_t scan_next(struct sql_operator *op)
         }
         count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
     }
+    return count;
+}
+
+/* After the newest rows, reads the history of the series that have none. */
+static size_t read_history_rest(struct table_scan *s)
+{
+    s->list = sql_history_end(&s->history);
+    if (s->list.count == 0) {
+        return 0;
+    }
+    s->query = s->history.query;
+    s->query.tag_filter_count = 0;
+    s->series_read = 0;
+    memset(s->places, 0, s->op.plan->scan.table->column_count * sizeof *s->places);
+    s->more = request_partials(s);
+    return read_next(s);
+}
+
+static size_t scan_next(struct sql_operator *op)
+{
+    struct table_scan *s = (struct table_scan *)op;
+    if (!op->started) {
+        prepare(s);
+    }
+    size_t count = read_next(s);
+    if (s->history.is_pending && count > 0) {
+        sql_history_note_rows(&s->history, &s->reader);
+    } else if (s->history.is_pending && !sql_failed(op->run->context)) {
+        count = read_history_rest(s);
+    }
     if (count > 0) {
         s->has_cold_rest = false;
         emit_columns(s);
@@ -227,7 +265,8 @@ static size_t scan_next(struct sql_operator *op)
 static struct scan_progress scan_progress(const struct sql_operator *op)
 {
     const struct table_scan *s = (const struct table_scan *)op;
-    if (s->more || s->has_cold_rest || op->plan->limit != NULL || s->reader.scan == NULL) {
+    if (s->more || s->has_cold_rest || s->history.is_pending || op->plan->limit != NULL ||
+        s->reader.scan == NULL) {
         return (struct scan_progress){0};
     }
     return tsdb_scan_progress(s->reader.scan);

@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the remarks of a statement as a deferred object of its context. */
+#include "sql/core/sql_remarks.h"
+
+#include <stdio.h>
+
+#include "base/check.h"
+
+enum { KIND_COUNT = SQL_REMARK_ADVICE + 1 };
+
+struct remarks {
+    struct sql_remark items[KIND_COUNT * SQL_REMARKS_MAX];
+    size_t count;
+    size_t taken_count;
+};
+
+static void release(void *remarks)
+{
+    mem_free(remarks);
+}
+
+static bool is_any(const void *object, struct bytes key)
+{
+    (void)object;
+    (void)key;
+    return true;
+}
+
+static struct remarks *remarks_of(const struct sql_context *c)
+{
+    return sql_find_deferred(c, release, is_any, (struct bytes){0});
+}
+
+void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf *text)
+{
+    CHECK(text->size > 0);
+    struct sql_remark remark = {.kind = kind};
+    (void)snprintf(remark.text, sizeof remark.text, "%.*s", (int)text->size,
+                   (const char *)text->data);
+    buf_deinit(text);
+    struct remarks *all = remarks_of(c);
+    if (all == NULL) {
+        all = mem_zalloc(sizeof *all);
+        sql_defer(c, release, all);
+    }
+    size_t of_kind = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        if (strcmp(all->items[i].text, remark.text) == 0) {
+            return;
+        }
+        of_kind += all->items[i].kind == kind ? 1 : 0;
+    }
+    if (of_kind < SQL_REMARKS_MAX) {
+        all->items[all->count++] = remark;
+    }
+}
+
+const struct sql_remark *sql_remark_take(struct sql_context *c)
+{
+    struct remarks *all = remarks_of(c);
+    return all != NULL && all->taken_count < all->count ? &all->items[all->taken_count++] : NULL;
+}

@@ -1,0 +1,144 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* r has days before 3 November 2023, half days before 3 December, and then rows. The series "old"
+ * has one row, with 180, in August. */
+#include "sql/executor/scan/scan_history.h"
+
+#include "sql/test/access_fixture.h"
+#include "sql/test/views_fixture.h"
+
+#define NOTICE "NOTICE 00000\n"
+#define WARNING "WARNING 01000\n"
+#define ALL_TIME " FROM r WHERE ts > '-infinity'"
+#define SPIKE "INSERT INTO r VALUES ('2023-08-10 13:20Z', 180, 'old')"
+
+static struct session_client *open_expired(struct session_fixture *f, const char *table)
+{
+    struct session_client *c = views_fixture_open(f, 5, table, SPIKE);
+    f->node.now_ns -= 2 * SQL_DAY; /* expiry starts a day after KEEP */
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 12h FOR 60d, 1d FOREVER");
+    f->node.now_ns += 2 * SQL_DAY;
+    lead_and_expire(&f->node);
+    return c;
+}
+
+TEST(scan_history, each_row_counts_once_under_any_buckets)
+{
+    static const char *const buckets[] = {"'1 us', ts", "'90 minutes', ts", "'1 month', ts",
+                                          "'1 day', ts, 'Asia/Kolkata'"};
+    for (size_t i = 0; i < 2 * SQL_COUNT(buckets); i++) {
+        struct session_fixture f;
+        struct session_client *c = open_expired(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE);
+        char text[300];
+        (void)snprintf(text, sizeof text,
+                       "SELECT sum(n), max(m) FROM (SELECT time_bucket(%s), count(*) n, max(v) m "
+                       "FROM r GROUP BY 1 ORDER BY 1 %s LIMIT 1000) x",
+                       buckets[i / 2], i % 2 == 0 ? "ASC" : "DESC");
+        EXPECT_RUN(c, text, NOTICE "737|180");
+        EXPECT_CONTAINS(c->message, "1d before 2023-11-03T00:00:00Z, and 12h before 2023-12-03T");
+        PREPARE(c,
+                "SET push_down = off; BEGIN; INSERT INTO r VALUES ('2023-12-20 01:00Z', 1, 'a')");
+        EXPECT_RUN(c, text, NOTICE "738|180");
+        session_fixture_close(&f);
+    }
+}
+
+TEST(scan_history, a_query_that_needs_rows_warns_and_gives_the_reason)
+{
+    static const char *const cases[][2] = {
+        {"SELECT * FROM r LIMIT 1", "needs single rows"},
+        {"SELECT count(*) FROM r", "neither a time bucket nor"},
+        {"SELECT k, max(ts) FROM r GROUP BY k", "neither a time bucket nor"},
+        {"SELECT stddev(v)" ALL_TIME, "does not store stddev()"},
+        {"SELECT avg(v * 8)" ALL_TIME, "avg() of this expression"},
+        {"SELECT count(*)" ALL_TIME " AND v > 1", "tests the values of \"v\""},
+        {"SELECT v FROM r ORDER BY ts DESC LIMIT 200", "needs single rows"},
+        {"COPY (SELECT v FROM r) TO STDOUT", "needs single rows"},
+        {"CREATE TABLE copied AS SELECT v FROM r", "needs single rows"},
+        {"UPDATE copied SET v = (SELECT stddev(v) FROM r)", "stddev()"},
+        {"PREPARE p AS SELECT v FROM r; EXECUTE p", "needs single rows"},
+        {"BEGIN; DECLARE c CURSOR FOR SELECT v FROM r; FETCH 1 FROM c; END", "needs single rows"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        test_context("%s", cases[i][0]);
+        EXPECT_CONTAINS(session_run(c, cases[i][0]), "WARNING 01000");
+        EXPECT_CONTAINS(c->message, cases[i][1]);
+    }
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, a_complete_answer_from_rows_has_no_message)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    EXPECT_RUN(c, "SELECT sum(v * 2) FROM r WHERE ts >= '2023-12-03Z'", "232");
+    EXPECT_RUN(c, "SELECT v FROM r ORDER BY ts DESC LIMIT 2", "1\n1");
+    EXPECT_RUN(c, "SELECT last(v, ts) FROM r", "1");
+    EXPECT_RUN(c, "SELECT k, last(v, ts)" ALL_TIME " AND k = 'a' GROUP BY k", "a|1");
+    EXPECT_RUN(c, "SELECT v FROM r WHERE ts < '2020-01-01Z'", "");
+    EXPECT_RUN(c, "SET read_history = false; SELECT count(*)" ALL_TIME, "SET\n116");
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, the_last_value_of_a_series_without_rows_comes_from_history)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    EXPECT_RUN(c,
+               "SELECT k, last(v, ts), max(ts)" ALL_TIME
+               " AND v IS NOT NULL GROUP BY k ORDER BY k DESC",
+               NOTICE "old|180|2023-08-10 13:20:00+00\na|1|2023-12-31 18:00:00+00");
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, a_view_of_the_user_neither_hides_nor_reads_history)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    PREPARE(c, "CREATE MATERIALIZED VIEW own AS SELECT time_bucket('1 hour', ts) b, count(*) n, "
+               "stddev(v) FROM r GROUP BY 1");
+    lead(&f.node);
+    EXPECT_RUN(c, "SELECT sum(n) FROM own", "116");
+    EXPECT_RUN(c,
+               "SELECT sum(n) FROM (SELECT count(*) n FROM r GROUP BY time_bucket('1 hour', ts)) x",
+               NOTICE "737");
+    EXPECT_RUN(c, "SELECT stddev(v) = 0" ALL_TIME, WARNING "t");
+    session_fixture_close(&f);
+}
+
+static void become_reader(struct session_fixture *f)
+{
+    PREPARE(&f->client, "CREATE USER root PASSWORD 'r'");
+    session_disconnect(&f->client);
+    session_connect_as(&f->client, &f->node, "root");
+    PREPARE(&f->client, "CREATE USER ann PASSWORD 'a'");
+    PREPARE(&f->client, "GRANT SELECT ON r TO ann");
+    session_disconnect(&f->client);
+    session_connect_as(&f->client, &f->node, "ann");
+}
+
+TEST(scan_history, the_right_to_read_a_table_includes_its_history)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    become_reader(&f);
+    EXPECT_RUN(c, "SELECT max(v)" ALL_TIME, NOTICE "180");
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, a_table_without_keep_shows_its_rows_and_names_a_visible_view)
+{
+    struct session_fixture f;
+    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE, DAYS);
+    PREPARE(c, "ALTER TABLE r SET RETENTIONS 30d");
+    lead_and_expire(&f.node);
+    EXPECT_RUN(c, "SELECT sum(v)" ALL_TIME, "116");
+    EXPECT_CONTAINS(c->advice, "view \"days\"");
+    EXPECT_RUN(c, "SELECT sum(v) FROM r WHERE ts >= '2023-12-03Z'", "116");
+    EXPECT_STR(c->advice, "");
+    become_reader(&f);
+    EXPECT_RUN(c, "SELECT sum(v)" ALL_TIME, "116");
+    EXPECT_STR(c->advice, "");
+    session_fixture_close(&f);
+}
