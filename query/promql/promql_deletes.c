@@ -153,7 +153,7 @@ void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
         if (t != NULL && !sql_need_rights(c, ACCESS_DELETE, t->database, t->name)) {
             promql_leave(c);
         }
-        out->leaves_buckets |= t != NULL && promql_has_frozen(c, t, p->period);
+        out->leaves_buckets |= t != NULL && promql_has_own_frozen(c, t, p->period);
     }
     for (uint32_t i = 0; i < selectors.count; i++) {
         plan_selector(p, *(const struct sql_list *)selectors.items[i]);

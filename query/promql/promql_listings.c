@@ -174,7 +174,8 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
     }
     struct sql_list selectors = promql_read_selectors(x, listed == LABEL_SETS);
     x->parameter = NULL;
-    l.history.views = promql_find_views(x->arena, l.period);
+    l.history = (struct promql_history){x->arena, promql_find_views(x->arena, l.period), l.period,
+                                        .summary = PROMQL_NUMBER_OF, .only_presence = true};
     sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);
     const struct promql_items items = {listed == NAMES, name, lacks};
     struct sql_undo undo = {.release = close_probes, .object = &l};

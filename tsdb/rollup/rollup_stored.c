@@ -3,6 +3,7 @@
  * counts stored buckets. */
 #include "tsdb/rollup/rollup_stored.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -101,6 +102,36 @@ static enum err_code fill(struct column_reader *c, struct err *e)
         c->at = 0;
         code = series_reader_next(c->reader, &c->rows, BATCH_ROWS, &c->is_done, e);
     }
+    return code;
+}
+
+bool rollup_stored_has_series(const struct rollup_stored *r)
+{
+    return r->twin != NULL;
+}
+
+struct rollup_stored *rollup_stored_open_words(const struct tsdb_view *v, const struct table *view,
+                                               const size_t *words, size_t count)
+{
+    CHECK(count <= ROLLUP_PIECES_MAX);
+    struct rollup_stored *r = mem_zalloc(sizeof *r);
+    r->view = v;
+    r->store = view->store;
+    for (size_t i = 0; i < count; i++) {
+        r->heads.positions[i] = (uint32_t)words[i] + 1;
+    }
+    r->heads.is_done = true;
+    open_columns(r, &r->heads, count);
+    return r;
+}
+
+enum err_code rollup_stored_next_words(struct rollup_stored *r, const struct rows **out,
+                                       struct err *e)
+{
+    struct column_reader *c = &r->heads;
+    enum err_code code = fill(c, e);
+    *out = code == ERR_OK && c->at < c->rows.count ? &c->rows : NULL;
+    c->at = c->rows.count;
     return code;
 }
 

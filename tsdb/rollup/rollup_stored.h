@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Reads the stored buckets of a state view (tsdb/catalog/rollup_definition.h), one series at a
- * time.
+/* Reads the stored buckets of a view (tsdb/catalog/rollup_definition.h), one series at a time.
  *
  *   rollup_stored_begin() ── rollup_stored_next() until there is none ── again
  *
@@ -27,6 +26,17 @@ void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t fi
  * ERR_UNAVAILABLE: a block cannot be read. */
 MUST_CHECK enum err_code rollup_stored_next(struct rollup_stored *r, struct rollup_bucket *out,
                                             struct err *e);
+
+/* Whether the view may have buckets of the series of rollup_stored_begin(), at any time. */
+bool rollup_stored_has_series(const struct rollup_stored *r);
+
+/* Opens a view that storage computes, to read at most ROLLUP_PIECES_MAX distinct words. */
+struct rollup_stored *rollup_stored_open_words(const struct tsdb_view *v, const struct table *view,
+                                               const size_t *words, size_t count);
+/* Reads the next buckets, with a column for each word. They are valid until the next call. *out is
+ * NULL at the end. Fails like rollup_stored_next(). */
+MUST_CHECK enum err_code rollup_stored_next_words(struct rollup_stored *r, const struct rows **out,
+                                                  struct err *e);
 
 struct rollup_tally {
     uint64_t count; /* buckets, counted per series */

@@ -12,7 +12,7 @@
 #ifndef TIDEMARK_SQL_PROMQL_EVALUATION_PROMQL_EVALUATION_H
 #define TIDEMARK_SQL_PROMQL_EVALUATION_PROMQL_EVALUATION_H
 
-#include "promql/stored/promql_stored.h"
+#include "promql/stored/promql_history.h"
 
 enum promql_level { PROMQL_WARNING, PROMQL_INFO, PROMQL_LEVEL_COUNT };
 
@@ -91,13 +91,6 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 
 /* --- promql_windows.c: selectors and subqueries --- */
 
-/* The samples of a series that come from the frozen buckets of a materialized view. */
-struct promql_frozen {
-    int64_t width_ms;
-    const int64_t *times; /* the sample times in ms, up to one bucket width past the last window */
-    size_t count;         /* 0: no sample comes from a frozen bucket */
-};
-
 /* The samples of one series in the range that ends at one evaluation time. A window is never
  * empty. */
 struct promql_window {
@@ -105,10 +98,7 @@ struct promql_window {
     const struct promql_node *node; /* the range selector or subquery */
     /* samples.histograms is NULL unless the window contains a histogram. */
     struct promql_series samples;
-    struct promql_frozen frozen;
     size_t histogram_count;
-    /* Samples to count in addition, because a frozen bucket's sum stands for several samples. */
-    double folded_count;
     int64_t start_ms; /* exclusive */
     int64_t end_ms;
     int64_t time_ms;  /* the evaluation time */
@@ -116,14 +106,11 @@ struct promql_window {
     bool only_rises;  /* no float is less than the one before it; false may mean unknown */
 };
 
-/* Returns the index of the first sample from 'at' on that is later than 'time_ms'. */
-static inline size_t promql_skip_until(const struct promql_series *samples, size_t at,
-                                       int64_t time_ms)
+/* Returns the end of the window at 'step' in ms, after applying @ and offset. */
+static inline int64_t promql_end_at(const struct promql_task *t, const struct promql_node *n,
+                                    size_t step)
 {
-    while (at < samples->count && samples->times[at] <= time_ms) {
-        at++;
-    }
-    return at;
+    return (n->has_at ? n->at_ms : t->grid.times[step]) - n->offset_ms;
 }
 
 /* The times of the samples that a selector or subquery needs on the task's grid. */
@@ -138,7 +125,41 @@ void promql_run_range(struct promql_task *t);
 /* Runs a range function, calling its 'over' callback for each window. */
 void promql_run_over_time(struct promql_task *t);
 
+/* --- promql_past.c: steps that reach into history --- */
+
+enum promql_summary promql_summary_for(const struct promql_function *f);
+/* Whether a range function can use spans. Others see only the first and last sample of each. */
+bool promql_takes_spans(const struct promql_function *f, bool has_histograms);
+
+/* How a step finds the latest sample. */
+struct promql_latest {
+    int64_t age_max_ms; /* exclusive */
+    bool sees_stale;
+    bool gives_times;
+};
+
+/* These two set the steps of 'out' that depend on h->spans, which must not be empty. 'all' holds
+ * the rows after the spans. */
+void promql_slide_spans(const struct promql_window *all, const struct promql_history *h,
+                        struct promql_series *out);
+void promql_slide_latest(const struct promql_window *all, const struct promql_history *h,
+                         struct promql_latest rule, struct promql_series *out);
+
 /* --- promql_rates.c --- */
+
+/* The part of a window from its first to its last sample. */
+struct promql_coverage {
+    struct promql_period period;
+    double interval_count;
+    double first; /* the first value, or the count of a histogram */
+    double change;
+};
+
+/* The factor that extrapolates the change toward the edges of the window. */
+double promql_extension_of(const struct promql_window *w, const struct promql_coverage *c);
+double promql_divisor_of(const struct promql_window *w); /* the seconds of a rate(), or 1 */
+/* Returns the change over two or more histograms. Warns and returns NULL if there is none. */
+struct metric_histogram *promql_change_of_histograms(const struct promql_window *w);
 
 /* Fast path that computes promql_over_change() for every step of 'out' in one loop. 'all' holds a
  * complete float series, and its range has no @, anchored or smoothed modifier. Returns false and
@@ -199,6 +220,8 @@ struct promql_sample promql_conclude(struct promql_task *t, const struct promql_
                                      struct bytes labels);
 double promql_quantile_of(double q, double *values, size_t count); /* sorts 'values' in place */
 
+struct promql_sample promql_over_first(const struct promql_window *w); /* promql_functions.c */
+struct promql_sample promql_over_last(const struct promql_window *w);  /* promql_functions.c */
 struct promql_sample promql_over_statistic(const struct promql_window *w);
 struct promql_sample promql_over_quantile(const struct promql_window *w);
 struct promql_sample promql_over_regression(const struct promql_window *w);

@@ -253,12 +253,12 @@ static void run_scalar(struct promql_task *t)
 
 /* --- the function table --- */
 
-static struct promql_sample over_first(const struct promql_window *w)
+struct promql_sample promql_over_first(const struct promql_window *w)
 {
     return promql_at(&w->samples, 0);
 }
 
-static struct promql_sample over_last(const struct promql_window *w)
+struct promql_sample promql_over_last(const struct promql_window *w)
 {
     return promql_at(&w->samples, w->samples.count - 1);
 }
@@ -310,10 +310,10 @@ static const struct promql_function functions[] = {
     OVER("stddev_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_STDDEV),
     OVER("stdvar_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_STDVAR),
     {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_quantile},
-    OVER("first_over_time", over_first, PROMQL_KEEPS_NAME),
-    OVER("last_over_time", over_last, PROMQL_KEEPS_NAME),
+    OVER("first_over_time", promql_over_first, PROMQL_KEEPS_NAME),
+    OVER("last_over_time", promql_over_last, PROMQL_KEEPS_NAME),
     /* A MetricsQL function, which vmalert uses to restore its alerts. */
-    OVER("default_rollup", over_last, PROMQL_KEEPS_NAME | PROMQL_SEES_STALE),
+    OVER("default_rollup", promql_over_last, PROMQL_KEEPS_NAME | PROMQL_SEES_STALE),
 
     {"absent", "vv", promql_run_absent, .flags = 0},
     {"absent_over_time", "vm", promql_run_absent, .variant = PROMQL_GROUP,

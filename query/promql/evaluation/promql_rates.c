@@ -2,7 +2,6 @@
 /* The functions that compare the samples of a window: rate(), increase(), delta(), irate(),
  * idelta(), resets() and changes(). */
 #include "promql/evaluation/promql_evaluation.h"
-#include "tsdb/query/aggregate.h"
 
 static bool is_for_counters(const struct promql_window *w)
 {
@@ -90,8 +89,7 @@ static double change_of_floats(const struct promql_window *w)
     return change;
 }
 
-/* Returns the change of a histogram series over the window, or NULL if it cannot be computed. */
-static struct metric_histogram *change_of_histograms(const struct promql_window *w)
+struct metric_histogram *promql_change_of_histograms(const struct promql_window *w)
 {
     const struct metric_histogram *const *all = w->samples.histograms;
     size_t count = w->samples.count;
@@ -129,43 +127,22 @@ static struct metric_histogram *change_of_histograms(const struct promql_window 
 
 /* The extrapolation of a rate, in seconds: the span from a window's first to its last sample, and
  * the extension toward each window edge. If an edge is much farther away than the sample interval,
- * the series is assumed to end half an interval out. A frozen bucket keeps only its first and last
- * sample, so a gap of one bucket width does not count as an end. */
+ * the series is assumed to end half an interval out. */
 struct reach {
     double sampled;
     double before;
     double after;
 };
 
-static bool is_frozen(const struct promql_frozen *f, int64_t ms)
+static struct reach reach_of(struct promql_period p, double interval_count, int64_t start_ms,
+                             int64_t end_ms)
 {
-    return f->count > 0 && ms <= f->times[f->count - 1];
-}
-
-/* Whether the series continues past the window's end: frozen buckets have a sample within one
- * bucket width on each side of it. Later samples are ignored, or a step's result would depend on
- * where the query ends. */
-static bool goes_on(const struct promql_frozen *f, int64_t last_ms, int64_t end_ms)
-{
-    if (!is_frozen(f, last_ms + 1) || end_ms - last_ms >= f->width_ms) {
-        return false;
-    }
-    const struct rows all = {.count = f->count, .times = (int64_t *)(uintptr_t)f->times};
-    return f->times[rows_find_after(&all, 0, last_ms)] <= end_ms + f->width_ms;
-}
-
-static struct reach reach_of(const int64_t *times, size_t count, int64_t start_ms, int64_t end_ms,
-                             const struct promql_frozen *frozen)
-{
-    double sampled = (double)(times[count - 1] - times[0]) / 1000;
-    double distance = sampled / (double)(count - 1);
-    double before = (double)(times[0] - start_ms) / 1000;
-    double after = (double)(end_ms - times[count - 1]) / 1000;
-    bool has_start = before < distance * 1.1 ||
-                     (is_frozen(frozen, times[0]) && times[0] - start_ms < frozen->width_ms);
-    bool has_end = after < distance * 1.1 || goes_on(frozen, times[count - 1], end_ms);
-    return (struct reach){sampled, has_start ? before : distance / 2,
-                          has_end ? after : distance / 2};
+    double sampled = (double)(p.to_ms - p.from_ms) / 1000;
+    double distance = sampled / interval_count;
+    double before = (double)(p.from_ms - start_ms) / 1000;
+    double after = (double)(end_ms - p.to_ms) / 1000;
+    return (struct reach){sampled, before < distance * 1.1 ? before : distance / 2,
+                          after < distance * 1.1 ? after : distance / 2};
 }
 
 /* Returns the extrapolation factor. A counter is not extrapolated below zero. */
@@ -177,13 +154,20 @@ static double extend(struct reach r, bool is_counter, double first, double chang
     return (r.sampled + r.before + r.after) / r.sampled;
 }
 
-static double extension_of(const struct promql_window *w, double first, double change)
+double promql_extension_of(const struct promql_window *w, const struct promql_coverage *c)
 {
-    return extend(reach_of(w->samples.times, w->samples.count, w->start_ms, w->end_ms, &w->frozen),
-                  is_for_counters(w), first, change);
+    return extend(reach_of(c->period, c->interval_count, w->start_ms, w->end_ms),
+                  is_for_counters(w), c->first, c->change);
 }
 
-static double divisor_of(const struct promql_window *w)
+static double extension_of(const struct promql_window *w, double first, double change)
+{
+    size_t last = w->samples.count - 1;
+    const struct promql_period period = {w->samples.times[0], w->samples.times[last]};
+    return promql_extension_of(w, &(struct promql_coverage){period, (double)last, first, change});
+}
+
+double promql_divisor_of(const struct promql_window *w)
 {
     return w->task->node->function->variant == PROMQL_PER_SECOND ? (double)w->node->range_ms / 1000
                                                                  : 1;
@@ -200,7 +184,7 @@ bool promql_slide_changes(const struct promql_window *all, struct promql_series 
             return false;
         }
     }
-    double seconds = divisor_of(all);
+    double seconds = promql_divisor_of(all);
     for (size_t step = 0, first = 0, end = 0; step < out->count; step++) {
         int64_t end_ms = out->times[step] - all->node->offset_ms;
         int64_t start_ms = end_ms - all->node->range_ms;
@@ -211,7 +195,8 @@ bool promql_slide_changes(const struct promql_window *all, struct promql_series 
         }
         double change = values[end - 1] - values[first];
         if (change != 0) {
-            struct reach r = reach_of(times + first, end - first, start_ms, end_ms, &all->frozen);
+            struct reach r = reach_of((struct promql_period){times[first], times[end - 1]},
+                                      (double)(end - first - 1), start_ms, end_ms);
             change *= extend(r, is_counter, values[first], change) / seconds;
         }
         out->values[step] = promql_float(change).value;
@@ -227,12 +212,12 @@ struct promql_sample promql_over_change(const struct promql_window *w)
     if (w->samples.count < 2) {
         return PROMQL_NONE;
     }
-    double seconds = divisor_of(w);
+    double seconds = promql_divisor_of(w);
     if (w->histogram_count == 0) {
         double change = change_of_floats(w);
         return promql_float(change * (extension_of(w, w->samples.values[0], change) / seconds));
     }
-    const struct metric_histogram *change = change_of_histograms(w);
+    const struct metric_histogram *change = promql_change_of_histograms(w);
     if (change == NULL) {
         return PROMQL_NONE;
     }

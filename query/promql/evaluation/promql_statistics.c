@@ -312,7 +312,6 @@ struct promql_sample promql_over_statistic(const struct promql_window *w)
             promql_accumulate(w->task, w->task->scratch, &a, promql_at(&w->samples, i));
         }
     }
-    a.count += a.count < 0 ? -w->folded_count : w->folded_count;
     return promql_conclude(w->task, &a, w->samples.labels);
 }
 

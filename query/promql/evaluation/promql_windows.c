@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the samples of selectors and subqueries, and slides a window over each series. */
 #include "base/text/calendar.h"
-#include "base/text/duration.h"
-#include "base/text/utc_text.h"
 #include "promql/evaluation/promql_evaluation.h"
 
 struct slider {
@@ -13,14 +11,8 @@ struct slider {
     const double *parameters; /* the function's scalar argument at each step; may be NULL */
     bool gives_times;
     struct promql_history history;
-    struct promql_frozen frozen; /* the current series' samples from frozen buckets */
+    bool has_seen_only_ends; /* the function has got the ends of spans for their samples */
 };
-
-/* Returns the end of the window at 'step' in ms, after applying @ and offset. */
-static int64_t end_at(const struct promql_task *t, const struct promql_node *n, size_t step)
-{
-    return (n->has_at ? n->at_ms : t->grid.times[step]) - n->offset_ms;
-}
 
 static int64_t lookback_of(const struct slider *s)
 {
@@ -55,16 +47,41 @@ static void mark_resets(const struct slider *s, struct promql_series *samples)
     samples->histograms = marked;
 }
 
+static bool takes_spans(const struct slider *s, bool has_histograms)
+{
+    const struct promql_function *f = s->task->node->function;
+    return s->node->type == PROMQL_VECTOR || (f != NULL && promql_takes_spans(f, has_histograms));
+}
+
 static void warn_of_history(const struct slider *s)
 {
-    char frozen[UTC_TEXT_SIZE];
-    char width[DURATION_TEXT_SIZE];
-    promql_note(s->task, PROMQL_WARNING, s->node,
-                "samples before %s come from the materialized view %s, whose resolution is %s; a "
-                "rate needs a range of twice that",
-                utc_text_print(calendar_floor_div(s->history.view->frozen_ms, 1000), 0, frozen),
-                promql_quote(s->task->scratch, bytes_str(s->history.view->offer.view->name)),
-                duration_print((uint64_t)s->history.view->width_ms, width));
+    struct promql_task *t = s->task;
+    const char *name = t->node->function != NULL ? t->node->function->name : "a range selector";
+    for (uint32_t i = 0; i < s->history.sources.count; i++) {
+        const struct promql_source *source = s->history.sources.items[i];
+        if (source->is_used) {
+            promql_note(t, PROMQL_WARNING, s->node, "%s",
+                        promql_describe_view(t->arena, source->view));
+        }
+        if (source->is_incomplete) {
+            promql_note(
+                t, PROMQL_WARNING, s->node,
+                "expired samples are missing: some buckets were stored without last(value, time)");
+        }
+        if (source->is_estimated && !s->has_seen_only_ends) {
+            promql_note(t, PROMQL_WARNING, s->node, "%s is an estimate for expired times: %s", name,
+                        s->history.summary == PROMQL_DROPS
+                            ? "these buckets show at most one reset each; KEEP stores all resets"
+                            : "some buckets lack its aggregate or had a NaN, so their first and "
+                              "last samples stand in");
+        }
+    }
+    if (s->has_seen_only_ends) {
+        promql_note(t, PROMQL_WARNING, s->node,
+                    "%s sees only the first and last sample of each bucket for expired times, so "
+                    "its result may be wrong or missing",
+                    name);
+    }
 }
 
 static bool drops_stale_markers(const struct slider *s)
@@ -81,11 +98,12 @@ static void take_samples(void *slider, const struct promql_series *given)
     struct slider *s = slider;
     struct promql_series samples = *given;
     sql_charge(samples.count * SQL_WORK_STEP);
-    s->frozen = (struct promql_frozen){0};
-    if (s->history.count > 0) {
-        s->frozen =
-            (struct promql_frozen){s->history.view->width_ms, samples.times, s->history.count};
-        warn_of_history(s);
+    struct promql_history *h = &s->history;
+    if (h->spans.count > 0 && !takes_spans(s, h->has_histograms)) {
+        samples =
+            promql_spans_expand(s->task->scratch, &h->spans, given, h->summary == PROMQL_DROPS);
+        h->spans.count = 0;
+        s->has_seen_only_ends = true;
     }
     if (samples.histograms != NULL) {
         mark_resets(s, &samples);
@@ -93,7 +111,7 @@ static void take_samples(void *slider, const struct promql_series *given)
     if (drops_stale_markers(s)) {
         samples = promql_series_compact(s->task->scratch, &samples);
     }
-    if (samples.count > 0) {
+    if (samples.count + h->spans.count > 0) {
         s->slide(s, &samples);
     }
     sql_arena_reset(s->task->scratch);
@@ -122,50 +140,30 @@ static bool is_plain(const struct promql_node *n)
 
 struct promql_period promql_period_of(const struct promql_task *t, const struct promql_node *n)
 {
-    struct promql_period period = {end_at(t, n, 0) - n->range_ms + 1,
-                                   end_at(t, n, t->grid.count - 1)};
+    struct promql_period period = {promql_end_at(t, n, 0) - n->range_ms + 1,
+                                   promql_end_at(t, n, t->grid.count - 1)};
     int64_t lookback_ms = n->kind == PROMQL_SELECTOR ? t->evaluator->request->lookback_ms : 0;
     period.from_ms -= n->type == PROMQL_VECTOR || !is_plain(n) ? lookback_ms : 0;
     period.to_ms += n->edges == PROMQL_SMOOTHED ? lookback_ms : 0;
     return period;
 }
 
-/* Chooses the aggregate of a frozen bucket that the function on this selector needs. */
-static enum promql_summary summary_for(const struct slider *s)
-{
-    const struct promql_function *f = s->task->node->function;
-    if (f == NULL || s->node->type != PROMQL_MATRIX) {
-        return PROMQL_ENDS;
-    }
-    if (f->over == promql_over_change || f->over == promql_over_resets) {
-        bool is_counter = (f->flags & PROMQL_COUNTER) != 0 || f->over == promql_over_resets;
-        return is_counter ? PROMQL_ENDS_AND_PEAK : PROMQL_ENDS;
-    }
-    static const enum promql_summary summaries[PROMQL_STDVAR + 1] = {[PROMQL_SUM] = PROMQL_TOTAL,
-                                                                     [PROMQL_AVG] = PROMQL_TOTAL,
-                                                                     [PROMQL_COUNT] = PROMQL_TOTAL,
-                                                                     [PROMQL_MIN] = PROMQL_LEAST,
-                                                                     [PROMQL_MAX] =
-                                                                         PROMQL_GREATEST};
-    return f->over == promql_over_statistic ? summaries[f->variant] : PROMQL_ENDS;
-}
-
-/* Chooses the materialized views for expired samples, and returns the period to read. It extends
- * one bucket past the last window, so that each window sees the same buckets wherever the query
- * ends. */
+/* Chooses the views for expired samples, and returns the period of the rows to read. */
 static struct promql_period begin_history(struct slider *s, struct promql_period period)
 {
     struct promql_task *t = s->task;
     const struct promql_views views = t->evaluator->selected == s->node
                                           ? t->evaluator->views
                                           : promql_find_views(t->arena, period);
-    s->history = (struct promql_history){.views = views, .summary = summary_for(s)};
+    s->history =
+        (struct promql_history){t->arena, views, period, .only_stored = !takes_spans(s, false)};
+    if (s->node->type == PROMQL_MATRIX && t->node->function != NULL) {
+        s->history.summary = promql_summary_for(t->node->function);
+    }
     for (uint32_t i = 0; i < views.warnings.count; i++) {
         promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);
     }
-    period.from_ms -= s->node->type == PROMQL_VECTOR ? views.width_ms : 0;
-    period.to_ms += period.to_ms < views.frozen_ms ? views.width_ms : 0;
-    return period;
+    return (struct promql_period){period.from_ms - views.width_ms, period.to_ms + views.width_ms};
 }
 
 static void read_samples(struct slider *s)
@@ -184,11 +182,12 @@ static void read_samples(struct slider *s)
                                               : promql_select(t->arena, n->matchers, period),
         .period = period,
         .only_newest = n->type == PROMQL_VECTOR && is_plain(n) &&
-                       (t->grid.count == 1 || n->has_at) && s->history.views.chosen.count == 0,
+                       (t->grid.count == 1 || n->has_at) && s->history.views.width_ms == 0,
         .take = take_samples,
         .self = s,
         .history = &s->history,
     });
+    warn_of_history(s);
 }
 
 /* --- instant selectors --- */
@@ -200,12 +199,9 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
     int64_t lookback_ms = lookback_of(s);
     size_t end = 0;
     for (size_t step = 0; step < out->count; step++) {
-        int64_t time_ms = end_at(s->task, s->node, step);
+        int64_t time_ms = promql_end_at(s->task, s->node, step);
         end = promql_skip_until(samples, end, time_ms);
-        /* A sample from a frozen bucket stays valid for an extra bucket width, until the next
-         * bucket's sample. */
-        int64_t age_max_ms = lookback_ms + (end <= s->frozen.count ? s->frozen.width_ms : 0);
-        if (end == 0 || samples->times[end - 1] <= time_ms - age_max_ms ||
+        if (end == 0 || samples->times[end - 1] <= time_ms - lookback_ms ||
             !promql_has(samples, end - 1)) {
             continue;
         }
@@ -220,6 +216,11 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
             sample = promql_interpolate(&w, end - 1, time_ms, is_counter);
         }
         promql_set(t->scratch, out, step, sample);
+    }
+    if (s->history.spans.count > 0) {
+        promql_slide_latest(
+            &(struct promql_window){.task = t, .node = s->node, .samples = *samples}, &s->history,
+            (struct promql_latest){lookback_ms, true, s->gives_times}, out);
     }
     s->output.take(s->output.self, out);
 }
@@ -303,7 +304,7 @@ static bool move_window(const struct slider *s, struct promql_window *w, struct 
                         const struct promql_series *all, size_t step)
 {
     w->time_ms = s->task->grid.times[step];
-    w->end_ms = end_at(s->task, s->node, step);
+    w->end_ms = promql_end_at(s->task, s->node, step);
     w->start_ms = w->end_ms - s->node->range_ms;
     p->first = promql_skip_until(all, p->first, w->start_ms);
     p->end = promql_skip_until(all, p->end > p->first ? p->end : p->first, w->end_ms);
@@ -315,10 +316,6 @@ static bool move_window(const struct slider *s, struct promql_window *w, struct 
         p->fall++;
     }
     w->only_rises = p->fall >= p->end;
-    w->folded_count = 0;
-    for (size_t i = p->first; i < p->end && i < s->history.count; i++) {
-        w->folded_count += s->history.weights[i] - 1;
-    }
     set_samples(w, all, p->first, p->end);
     return p->end > p->first;
 }
@@ -383,7 +380,7 @@ static void slide_windows(struct slider *s, const struct promql_series *samples,
     struct sql_arena scratch = {.context = t->arena->context};
     struct promql_task one = *t;
     one.scratch = &scratch;
-    struct promql_window w = {.task = &one, .node = s->node, .frozen = s->frozen};
+    struct promql_window w = {.task = &one, .node = s->node};
     struct place place = {0};
     for (size_t step = 0; step < out->count; step++) {
         if (scratch.size > 0) {
@@ -413,11 +410,18 @@ static void slide_function(struct slider *s, const struct promql_series *samples
     if ((f->flags & PROMQL_KEEPS_NAME) == 0) {
         out->labels = promql_labels_drop_name(t->scratch, out->labels);
     }
-    const struct promql_window all = {
-        .task = t, .node = s->node, .samples = *samples, .frozen = s->frozen};
-    if (f->over != promql_over_change || samples->histograms != NULL || s->node->has_at ||
-        s->node->edges != PROMQL_EDGES_PLAIN || !promql_slide_changes(&all, out)) {
+    const struct promql_window all = {.task = t, .node = s->node, .samples = *samples};
+    if (samples->count > 0 &&
+        (f->over != promql_over_change || samples->histograms != NULL || s->node->has_at ||
+         s->node->edges != PROMQL_EDGES_PLAIN || !promql_slide_changes(&all, out))) {
         slide_windows(s, samples, out);
+    }
+    if (s->history.spans.count > 0 && f->over == promql_over_last) {
+        promql_slide_latest(
+            &all, &s->history,
+            (struct promql_latest){s->node->range_ms, !drops_stale_markers(s), false}, out);
+    } else if (s->history.spans.count > 0) {
+        promql_slide_spans(&all, &s->history, out);
     }
     bool has_floats = false;
     for (size_t step = 0; step < out->count && !has_floats; step++) {

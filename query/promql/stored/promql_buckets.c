@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads the buckets of one series from a materialized view, whether storage or SQL computes it. */
-#include "promql/stored/promql_stored.h"
+#include "promql/stored/promql_history.h"
 #include "sql/functions/sql_state_format.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
@@ -8,52 +8,207 @@
 #include "tsdb/rollup/rollup_pieces.h"
 #include "tsdb/rollup/rollup_stored.h"
 
-static bool wants(const struct promql_bucket_reading *r, enum measure_function f)
+/* What is read of a bucket that storage computes. */
+enum item {
+    ITEM_COUNT,
+    ITEM_SUMMARY,
+    ITEM_LAST_ROW, /* its time; if that follows the last sample, the row is a stale marker */
+    ITEM_FIRST,
+    ITEM_FIRST_SUM, /* of a histogram, like the next */
+    ITEM_FIRST_BUCKETS,
+    ITEM_LAST,
+    ITEM_LAST_SUM,
+    ITEM_LAST_BUCKETS,
+    ITEMS,
+};
+
+/* The words of a measure, as in rollup_definition.h. */
+enum { WORD_STATE, WORD_VALUE, WORD_TIME, WORDS };
+enum { STATE_HAS_VALUE = 1 };
+
+struct promql_bucket_reader {
+    struct sql_context *context;
+    const struct promql_view *view;
+    enum measure_function measure; /* gives the summary; MEASURE_COUNT: none does */
+    enum measure_function counter; /* has the number of samples, if the view stores it */
+    bool has_histograms;
+    int64_t units_per_ms;
+    const struct tsdb_view *snapshot;
+    struct rollup_plan plan;
+    struct rollup_pieces pieces; /* without a plan while the reader is closed */
+    struct metric_histogram decoded;
+    /* The level of the plan that is being read: */
+    size_t level;
+    int64_t width_ms;
+    struct rollup_stored *stored; /* may be NULL */
+    size_t columns[ITEMS];        /* of each item's first word in 'rows'; 0: it is not stored */
+    /* The series that is being read: */
+    uint64_t series_id;
+    size_t piece_next;
+    bool is_in_piece;
+    const struct rows *rows; /* may be NULL */
+    size_t row;
+};
+
+static inline int64_t ms_of(const struct promql_bucket_reader *r, int64_t time)
 {
-    return (r->measures & 1U << f) != 0;
+    return r->units_per_ms == 1 ? time : table_time_ms(r->view->table, time);
+}
+
+static void finish_call(const struct promql_bucket_reader *r, bool was_paused, enum err_code code,
+                        const struct err *e)
+{
+    sql_guard_resume(was_paused);
+    if (code != ERR_OK) {
+        sql_fail_with(r->context, e);
+        promql_leave(r->context);
+    }
+}
+
+static inline void begin_bucket(const struct promql_bucket_reader *r, int64_t start,
+                                uint64_t row_count, struct promql_frozen *out)
+{
+    out->start_ms = ms_of(r, start);
+    out->end_ms = out->start_ms + r->width_ms;
+    out->row_count = row_count;
+    out->span.stale_ms = PROMQL_NEVER;
+}
+
+/* Without a stored count, all rows count except the stale markers that show. */
+static inline void count_samples(struct promql_frozen *b, uint64_t stored_count)
+{
+    struct promql_span *s = &b->span;
+    s->count = (double)(int64_t)stored_count;
+    if (stored_count == 0 && s->last_ms != PROMQL_NEVER) {
+        s->count = (double)b->row_count - metric_value_is_stale(s->last.value) -
+                   (s->first_ms < s->last_ms && metric_value_is_stale(s->first.value));
+    }
+    if (s->count == 1 && s->first_ms < s->last_ms && !metric_value_is_stale(s->first.value) &&
+        !metric_value_is_stale(s->last.value)) {
+        s->count = 2; /* a loaded bucket may not know its rows */
+    }
 }
 
 /* --- a view that storage computes --- */
 
-static void read_words(const struct promql_bucket_reading *r)
+struct word_list {
+    const struct rollup_definition *definition;
+    size_t words[1 + (ITEMS * WORDS)];
+    size_t count;
+};
+
+/* Lists the first words of a measure. Returns their place, or 0 if it is not stored. */
+static size_t want(struct word_list *l, struct rollup_measure m, size_t count)
 {
-    static const enum aggregate_function functions[] = {
-        [MEASURE_COUNT] = AGGREGATE_COUNT, [MEASURE_SUM] = AGGREGATE_SUM,
-        [MEASURE_MIN] = AGGREGATE_MIN,     [MEASURE_MAX] = AGGREGATE_MAX,
-        [MEASURE_FIRST] = AGGREGATE_FIRST, [MEASURE_LAST] = AGGREGATE_LAST};
+    size_t word = rollup_find_word(l->definition, &m);
+    for (size_t i = 0; word != 0 && i < count; i++) {
+        l->words[l->count++] = word + i;
+    }
+    return word != 0 ? l->count - count : 0;
+}
+
+static struct rollup_measure of_value(const struct promql_bucket_reader *r, enum measure_function f)
+{
     const struct sample_view *offer = &r->view->offer;
-    const struct rollup_definition *d = &offer->view->declared.rollup;
-    struct query_aggregate aggregates[SAMPLE_MEASURE_COUNT];
-    enum measure_function measures[SAMPLE_MEASURE_COUNT];
-    size_t count = 0;
-    for (enum measure_function f = 0; f <= MEASURE_LAST; f++) {
-        if (wants(r, f)) {
-            measures[count] = f;
-            aggregates[count++] = (struct query_aggregate){
-                functions[f], bytes_str(METRIC_VALUE_COLUMN), offer->measures[f].with_nulls};
-        }
+    return (struct rollup_measure){f, offer->measures[f].exists && offer->measures[f].with_nulls,
+                                   VALUE_DOUBLE, offer->column_id, 0};
+}
+
+static struct rollup_measure of_column(const struct table *t, const char *name,
+                                       enum measure_function f)
+{
+    size_t place = table_find_column(t, bytes_str(name), 0);
+    return (struct rollup_measure){f, false, t->columns[place].type, t->columns[place].id, 0};
+}
+
+static void want_end(struct promql_bucket_reader *r, struct word_list *l, enum item item,
+                     enum measure_function f)
+{
+    const struct table *t = r->view->table;
+    r->columns[item] = want(l, of_value(r, f), WORDS);
+    if (r->has_histograms) {
+        r->columns[item + 1] = want(l, of_column(t, METRIC_SUM_COLUMN, f), WORD_TIME);
+        r->columns[item + 2] = want(l, of_column(t, METRIC_BUCKETS_COLUMN, f), WORD_TIME);
     }
-    const struct series *series = r->series;
-    const struct tsdb_query query = {.aggregates = aggregates,
-                                     .aggregate_count = count,
-                                     .has_bucket = true,
-                                     .bucket = {d->width, d->origin},
-                                     .series = &series,
-                                     .series_count = 1,
-                                     .partial = true,
-                                     .rollup_id = offer->view->id};
-    struct aggregate_state states[SAMPLE_MEASURE_COUNT] = {0};
-    struct promql_scan scan;
-    promql_scan_open(&scan, r->arena->context, r->view->table, query, r->starts);
-    while (promql_scan_next(&scan)) {
-        for (size_t row = 0; row < scan.batch->row_count; row++) {
-            for (size_t i = 0; i < count; i++) {
-                states[measures[i]] = scan.batch->states[(row * count) + i];
-            }
-            r->take(r->self, states);
-        }
+}
+
+static struct rollup_stored *open_words(struct promql_bucket_reader *r, const struct table *view)
+{
+    const struct table *t = r->view->table;
+    struct word_list l = {&view->declared.rollup, .count = 1}; /* the first word counts the rows */
+    size_t summary = r->measure != MEASURE_COUNT ? want(&l, of_value(r, r->measure), WORD_TIME) : 0;
+    r->columns[ITEM_SUMMARY] = summary;
+    r->columns[ITEM_COUNT] =
+        r->measure == r->counter && summary != 0 ? summary : want(&l, of_value(r, r->counter), 1);
+    r->columns[ITEM_LAST_ROW] =
+        r->measure == MEASURE_COUNT
+            ? want(&l, of_column(t, t->columns[0].name, MEASURE_MAX), WORD_TIME)
+            : 0;
+    want_end(r, &l, ITEM_FIRST, MEASURE_FIRST);
+    want_end(r, &l, ITEM_LAST, MEASURE_LAST);
+    return rollup_stored_open_words(r->snapshot, view, l.words, l.count);
+}
+
+static inline uint64_t word_of(const struct promql_bucket_reader *r, size_t item, size_t word)
+{
+    return r->columns[item] != 0 ? r->rows->columns[r->columns[item] + word].words[r->row] : 0;
+}
+
+static inline struct promql_sample read_end(const struct promql_bucket_reader *r, enum item item,
+                                            int64_t *ms)
+{
+    uint64_t state = word_of(r, item, WORD_STATE);
+    uint64_t value = word_of(r, item, WORD_VALUE);
+    uint64_t time = (uint64_t)r->rows->times[r->row] + word_of(r, item, WORD_TIME);
+    *ms = state != 0 ? ms_of(r, (int64_t)time) : PROMQL_NEVER;
+    return promql_float(metric_value_of(state == STATE_HAS_VALUE ? value : METRIC_STALE_BITS));
+}
+
+static struct promql_sample read_histogram(struct promql_bucket_reader *r, struct sql_arena *a,
+                                           enum item item)
+{
+    if (word_of(r, item, WORD_STATE) != STATE_HAS_VALUE ||
+        word_of(r, item + 2, WORD_STATE) != STATE_HAS_VALUE) {
+        return PROMQL_NONE;
     }
-    promql_scan_close(&scan);
+    r->decoded.count = metric_value_of(word_of(r, item, WORD_VALUE));
+    r->decoded.sum = metric_value_of(word_of(r, item + 1, WORD_VALUE));
+    return promql_decode(a, &r->decoded, rows_string(r->rows, word_of(r, item + 2, WORD_VALUE)));
+}
+
+static bool read_batch(struct promql_bucket_reader *r)
+{
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    finish_call(r, was_paused, rollup_stored_next_words(r->stored, &r->rows, &e), &e);
+    r->row = 0;
+    sql_charge(r->rows != NULL ? r->rows->count * SQL_WORK_STEP : SQL_WORK_STEP);
+    return r->rows != NULL;
+}
+
+static bool next_words(struct promql_bucket_reader *r, struct sql_arena *a,
+                       struct promql_frozen *out)
+{
+    if ((r->rows == NULL || ++r->row == r->rows->count) && !read_batch(r)) {
+        return false;
+    }
+    struct promql_span *s = &out->span;
+    begin_bucket(r, r->rows->times[r->row], r->rows->columns[0].words[r->row], out);
+    s->first = read_end(r, ITEM_FIRST, &s->first_ms);
+    s->last = read_end(r, ITEM_LAST, &s->last_ms);
+    if (r->has_histograms) {
+        s->first = read_histogram(r, a, ITEM_FIRST);
+        s->last = read_histogram(r, a, ITEM_LAST);
+        s->last_ms = s->last.histogram != NULL ? s->last_ms : PROMQL_NEVER;
+    }
+    if (word_of(r, ITEM_LAST_ROW, WORD_STATE) != 0) {
+        int64_t ms = ms_of(r, (int64_t)word_of(r, ITEM_LAST_ROW, WORD_VALUE));
+        s->stale_ms = ms > s->last_ms || s->last_ms == PROMQL_NEVER ? ms : PROMQL_NEVER;
+    }
+    out->measure = word_of(r, ITEM_SUMMARY, WORD_STATE) != 0 ? r->measure : MEASURE_COUNT;
+    s->summary = metric_value_of(word_of(r, ITEM_SUMMARY, WORD_VALUE));
+    count_samples(out, word_of(r, ITEM_COUNT, WORD_STATE));
+    return true;
 }
 
 /* --- a view that stores SQL aggregate states (see state_views.h and sql_state_format.h) --- */
@@ -88,9 +243,17 @@ static bool merge_state(struct aggregate_state *s, enum measure_function f, cons
     static const enum sql_state_format formats[] = {
         [MEASURE_COUNT] = SQL_FORMAT_COUNT,        [MEASURE_SUM] = SQL_FORMAT_SUM,
         [MEASURE_MIN] = SQL_FORMAT_CHOICE,         [MEASURE_MAX] = SQL_FORMAT_CHOICE,
-        [MEASURE_FIRST] = SQL_FORMAT_KEYED_CHOICE, [MEASURE_LAST] = SQL_FORMAT_KEYED_CHOICE};
+        [MEASURE_FIRST] = SQL_FORMAT_KEYED_CHOICE, [MEASURE_LAST] = SQL_FORMAT_KEYED_CHOICE,
+        [MEASURE_DROPS] = SQL_FORMAT_COUNTER};
     struct cursor in = sql_state_body(encoded, formats[f]);
     if (in.size == 0) {
+        return !in.bad;
+    }
+    if (f == MEASURE_DROPS) {
+        s->count += (uint64_t)sql_read_count(&in, (int64_t)s->count);
+        (void)cursor_varint(&in); /* resets */
+        (void)cursor_varint(&in); /* changes */
+        s->real_sum.value += sql_read_real(&in);
         return !in.bad;
     }
     if (f == MEASURE_FIRST || f == MEASURE_LAST) {
@@ -104,38 +267,40 @@ static bool merge_state(struct aggregate_state *s, enum measure_function f, cons
     return cursor_done(&in);
 }
 
-static void merge_group(const struct promql_bucket_reading *r, struct cursor *in,
+static void merge_group(const struct promql_view *view, struct sql_arena *a, struct cursor *in,
                         struct aggregate_state *states)
 {
-    const struct sample_view *offer = &r->view->offer;
+    const struct sample_view *offer = &view->offer;
     for (uint32_t i = 0; i < offer->keys.count; i++) {
         if (!sql_read_flag(in) && !in->bad) {
-            (void)sql_read_value(in, r->arena, sql_expr_at(offer->keys, i)->type);
+            (void)sql_read_value(in, a, sql_expr_at(offer->keys, i)->type);
         }
     }
     for (size_t place = 0; place < offer->state_count; place++) {
         struct bytes encoded = cursor_blob(in);
-        for (enum measure_function f = 0; f <= MEASURE_LAST && !in->bad; f++) {
-            if (wants(r, f) && offer->measures[f].place == place) {
-                in->bad = !merge_state(&states[f], f, r->view->table, encoded);
+        for (enum measure_function f = 0; f <= MEASURE_DROPS && !in->bad; f++) {
+            if (offer->measures[f].exists && offer->measures[f].place == place) {
+                in->bad = !merge_state(&states[f], f, view->table, encoded);
             }
         }
     }
 }
 
-/* Reads the next stored bucket and passes it to r->take. Returns false at the end. */
-static bool take_next(const struct promql_bucket_reading *r, struct rollup_stored *stored)
+static struct promql_sample end_of(const struct promql_bucket_reader *r,
+                                   const struct aggregate_state *s, int64_t *ms)
 {
-    struct sql_context *c = r->arena->context;
+    *ms = s->count > 0 ? ms_of(r, s->end.time) : PROMQL_NEVER;
+    return s->count > 0 && !s->end.is_null ? promql_float(metric_value_of(s->end.word))
+                                           : PROMQL_NONE;
+}
+
+static bool next_states(const struct promql_bucket_reader *r, struct sql_arena *a,
+                        struct promql_frozen *out)
+{
     struct rollup_bucket bucket;
     struct err e;
     bool was_paused = sql_guard_pause();
-    enum err_code code = rollup_stored_next(stored, &bucket, &e);
-    sql_guard_resume(was_paused);
-    if (code != ERR_OK) {
-        sql_fail_with(c, &e);
-        promql_leave(c);
-    }
+    finish_call(r, was_paused, rollup_stored_next(r->stored, &bucket, &e), &e);
     if (bucket.row_count == 0) {
         return false;
     }
@@ -144,68 +309,127 @@ static bool take_next(const struct promql_bucket_reading *r, struct rollup_store
     struct cursor in = cursor_of(bucket.states);
     sql_charge(in.size);
     while (in.size > 0 && !in.bad) {
-        merge_group(r, &in, states);
+        merge_group(r->view, a, &in, states);
     }
     if (in.bad) {
-        promql_fail(c, SQLSTATE_DATA_CORRUPTED,
+        promql_fail(r->context, SQLSTATE_DATA_CORRUPTED,
                     "a stored bucket of \"%s\" does not fit the query of the view",
                     r->view->offer.view->name);
     }
-    r->take(r->self, states);
+    struct promql_span *s = &out->span;
+    const struct aggregate_state *summary = &states[r->measure];
+    begin_bucket(r, bucket.start, bucket.row_count, out);
+    s->first = end_of(r, &states[MEASURE_FIRST], &s->first_ms);
+    s->last = end_of(r, &states[MEASURE_LAST], &s->last_ms);
+    out->measure = summary->count > 0 ? r->measure : MEASURE_COUNT;
+    s->summary = r->measure == MEASURE_MIN || r->measure == MEASURE_MAX
+                     ? metric_value_of(summary->extreme)
+                     : summary->real_sum.value;
+    count_samples(out, states[r->counter].count);
     return true;
 }
 
-struct state_reader {
-    struct rollup_plan plan;
-    struct rollup_pieces pieces;
-    /* Reads the stored buckets of the current item of 'pieces'; may be NULL. */
-    struct rollup_stored *stored;
-};
+/* --- the reader --- */
 
-static void release(void *reader)
+static enum measure_function measure_for(const struct sample_view *offer,
+                                         enum promql_summary summary)
 {
-    struct state_reader *s = reader;
-    rollup_stored_close(s->stored);
-    rollup_pieces_deinit(&s->pieces);
+    static const enum measure_function measures[] = {
+        [PROMQL_ENDS] = MEASURE_COUNT, [PROMQL_DROPS] = MEASURE_DROPS,
+        [PROMQL_LEAST] = MEASURE_MIN,  [PROMQL_GREATEST] = MEASURE_MAX,
+        [PROMQL_TOTAL] = MEASURE_SUM,  [PROMQL_NUMBER_OF] = MEASURE_COUNT};
+    enum measure_function f = measures[summary];
+    f = f == MEASURE_DROPS && !offer->measures[f].exists ? MEASURE_MAX : f;
+    return offer->measures[f].exists ? f : MEASURE_COUNT;
 }
 
-/* Reads the buckets of a view that stores SQL aggregate states. Times without stored buckets are
- * skipped: they still have table rows, which the caller reads. */
-static void read_states(const struct promql_bucket_reading *r)
+struct promql_bucket_reader *promql_buckets_open(struct sql_arena *a, const struct promql_view *h,
+                                                 enum promql_summary summary)
 {
-    const struct tsdb_view *v = r->arena->context->view;
-    const struct table *view = r->view->offer.view;
-    struct state_reader s = {0};
-    struct sql_undo undo = {.release = release, .object = &s};
-    sql_undo_push(&undo);
-    const struct series_gaps times = promql_gaps_of(r->arena->context, r->view->table, r->starts);
-    bool was_paused = sql_guard_pause();
-    rollup_plan_for_states(&s.plan, v,
-                           &(struct rollup_demand){.source = r->view->table,
-                                                   .view_id = view->id,
+    struct promql_bucket_reader *r = sql_new(a, 1, sizeof *r);
+    r->context = a->context;
+    r->view = h;
+    r->measure = measure_for(&h->offer, summary);
+    /* A sum from LOAD FROZEN may have no count. */
+    r->counter = h->offer.measures[MEASURE_COUNT].exists ? MEASURE_COUNT : MEASURE_SUM;
+    r->has_histograms = strcmp(h->table->name, METRIC_HISTOGRAMS_TABLE) == 0;
+    r->units_per_ms = table_units_per_ms(h->table);
+    r->snapshot = promql_gaps_of(a->context, h->table, (struct promql_period){0}).view;
+    rollup_plan_for_states(&r->plan, r->snapshot,
+                           &(struct rollup_demand){.source = h->table,
+                                                   .view_id = h->offer.view->id,
                                                    .is_content = true,
                                                    .stored_from = INT64_MIN});
-    rollup_pieces_init(&s.pieces, &s.plan);
-    rollup_pieces_divide(&s.pieces, r->series->id, times.from, times.until);
-    sql_guard_resume(was_paused);
-    for (size_t i = 0; i < s.pieces.count; i++) {
-        const struct rollup_piece *p = &s.pieces.items[i];
-        if (p->level == ROLLUP_FROM_ROWS) {
-            continue;
-        }
-        was_paused = sql_guard_pause();
-        rollup_stored_close(s.stored);
-        s.stored = rollup_stored_open(v, s.plan.levels[p->level].view);
-        rollup_stored_begin(s.stored, r->series->id, p->first, p->last);
-        sql_guard_resume(was_paused);
-        while (take_next(r, s.stored)) {
-        }
-    }
-    sql_undo_pop(&undo);
-    release(&s);
+    return r;
 }
 
-void promql_read_buckets(const struct promql_bucket_reading *r)
+void promql_buckets_close(struct promql_bucket_reader *r)
 {
-    (rollup_has_states(&r->view->offer.view->declared.rollup) ? read_states : read_words)(r);
+    rollup_stored_close(r->stored);
+    rollup_pieces_deinit(&r->pieces);
+    metric_histogram_deinit(&r->decoded);
+    r->stored = NULL;
+    r->pieces = (struct rollup_pieces){0};
+    r->decoded = (struct metric_histogram){0};
+}
+
+static void begin_piece(struct promql_bucket_reader *r, struct rollup_piece p)
+{
+    const struct table *view = r->plan.levels[p.level].view;
+    bool was_paused = sql_guard_pause();
+    if (r->stored == NULL || r->level != p.level) {
+        rollup_stored_close(r->stored);
+        r->level = p.level;
+        r->width_ms = ms_of(r, view->declared.rollup.width);
+        r->stored = r->view->offer.state_count > 0 ? rollup_stored_open(r->snapshot, view)
+                                                   : open_words(r, view);
+    }
+    rollup_stored_begin(r->stored, r->series_id, p.first, p.last);
+    sql_guard_resume(was_paused);
+    r->rows = NULL;
+}
+
+bool promql_buckets_cover(struct promql_bucket_reader *r, const struct series *series)
+{
+    if (r->plan.level_count == 0) {
+        return false;
+    }
+    r->series_id = series->id;
+    begin_piece(r, (struct rollup_piece){0});
+    return rollup_stored_has_series(r->stored);
+}
+
+void promql_buckets_begin(struct promql_bucket_reader *r, const struct series *series,
+                          struct promql_period starts)
+{
+    int64_t from = promql_table_time(r->view->table, starts.from_ms);
+    int64_t end = promql_table_time(r->view->table, starts.to_ms + 1);
+    bool was_paused = sql_guard_pause();
+    if (r->pieces.plan == NULL) {
+        rollup_pieces_init(&r->pieces, &r->plan);
+    }
+    rollup_pieces_divide(&r->pieces, series->id, from, end > INT64_MIN ? end - 1 : end);
+    sql_guard_resume(was_paused);
+    r->series_id = series->id;
+    r->piece_next = 0;
+    r->is_in_piece = false;
+}
+
+bool promql_buckets_next(struct promql_bucket_reader *r, struct sql_arena *scratch,
+                         struct promql_frozen *out)
+{
+    bool has_states = r->view->offer.state_count > 0;
+    while (!r->is_in_piece ||
+           !(has_states ? next_states(r, scratch, out) : next_words(r, scratch, out))) {
+        if (r->piece_next == r->pieces.count) {
+            return false;
+        }
+        /* Times without stored buckets still have their rows, which the caller reads. */
+        struct rollup_piece p = r->pieces.items[r->piece_next++];
+        r->is_in_piece = p.level != ROLLUP_FROM_ROWS;
+        if (r->is_in_piece) {
+            begin_piece(r, p);
+        }
+    }
+    return true;
 }

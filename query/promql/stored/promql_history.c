@@ -1,216 +1,246 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes samples from the frozen buckets of a materialized view, for times whose rows are gone. */
-#include "promql/stored/promql_stored.h"
-#include "tsdb/query/aggregate.h"
-#include "tsdb/query/buckets.h"
-#include "tsdb/rollup/rollup_state.h"
-#include "tsdb/view.h"
+/* Makes the spans of a series from frozen buckets. It estimates what a user's view does not store,
+ * and decides between a bucket and the rows of its time. */
+#include "promql/stored/promql_history.h"
 
-/* The aggregate that gives each summary other than PROMQL_ENDS. */
-static const enum measure_function summary_measures[] = {[PROMQL_ENDS_AND_PEAK] = MEASURE_MAX,
-                                                         [PROMQL_LEAST] = MEASURE_MIN,
-                                                         [PROMQL_GREATEST] = MEASURE_MAX,
-                                                         [PROMQL_TOTAL] = MEASURE_SUM};
-
-/* The samples made from frozen buckets for one series, as growable arrays in an arena. */
-struct points {
-    struct sql_arena *arena;
-    const struct promql_history *history;
-    unsigned measures;                /* a bit for each enum measure_function to read */
-    const struct promql_series *rows; /* the samples that the table has */
-    size_t row; /* index of the first sample in 'rows' that has been neither added nor replaced */
-    int64_t end_ms; /* exclusive end of the period */
-    int64_t *times;
-    double *values;
-    double *weights;
-    size_t count;
-    size_t capacity;
+/* The reading of one stored series. */
+struct pass {
+    struct promql_history *history;
+    struct sql_arena *scratch;
+    struct promql_series *rows;
+    size_t row;        /* the first row that is neither kept nor dropped yet */
+    size_t kept_count; /* the kept rows have moved to the front */
+    struct promql_span
+        before; /* the previous bucket, if 'before_end_ms' is the start of this one */
+    int64_t before_end_ms;
 };
 
-static void *enlarge(const struct points *p, const void *words)
+static bool is_sample(struct promql_sample s)
 {
-    void *larger = sql_take(p->arena, p->capacity * sizeof(uint64_t));
-    return p->count > 0 ? memcpy(larger, words, p->count * sizeof(uint64_t)) : larger;
+    return !metric_value_is_stale(s.value);
 }
 
-static void reserve(struct points *p, size_t more)
+/* --- what a view lacks --- */
+
+/* The view's last() is a stale marker, so the last sample is not stored. A counter ends at its
+ * peak. */
+static void estimate_last(const struct promql_history *h, struct promql_frozen *b)
 {
-    if (p->times == NULL || p->count + more > p->capacity) {
-        p->capacity = (2 * p->count) + more;
-        p->times = enlarge(p, p->times);
-        p->values = enlarge(p, p->values);
-        p->weights = enlarge(p, p->weights);
+    struct promql_span *s = &b->span;
+    s->stale_ms = s->last_ms;
+    int64_t from_ms = s->first_ms < s->stale_ms ? s->first_ms : b->start_ms;
+    bool has_peak = h->summary == PROMQL_DROPS && b->measure == MEASURE_MAX;
+    s->last = has_peak ? promql_float(s->summary) : s->first;
+    s->last_ms = from_ms;
+    if (!h->only_stored && s->count > 1) {
+        s->last_ms += (int64_t)((double)(s->stale_ms - from_ms) * (s->count - 1) / s->count);
+    }
+    if (!is_sample(s->last) && b->measure != MEASURE_COUNT && s->count > 0) {
+        s->last = promql_float(b->measure == MEASURE_SUM ? s->summary / s->count : s->summary);
     }
 }
 
-/* Returns the time of the next table row, or the end of the period. Samples from buckets must
- * precede it. */
-static int64_t next_row_ms(const struct points *p)
+/* Without a first sample, the series is taken to go on from the previous bucket. */
+static void estimate_first(const struct pass *p, struct promql_frozen *b)
 {
-    return p->row < p->rows->count ? p->rows->times[p->row] : p->end_ms;
-}
-
-static void add_point(struct points *p, int64_t ms, double value, double weight)
-{
-    if (ms < next_row_ms(p) && (p->count == 0 || ms > p->times[p->count - 1])) {
-        reserve(p, 1);
-        p->times[p->count] = ms;
-        p->values[p->count] = value;
-        p->weights[p->count++] = weight;
-    }
-}
-
-static double value_of(const struct aggregate_state *s)
-{
-    return s->end.is_null ? PROMQL_NONE.value : metric_value_of(s->end.word);
-}
-
-static int64_t ms_of(const struct promql_history *h, int64_t time)
-{
-    const struct table *t = h->view->table;
-    return t->precision == METRIC_PRECISION ? time : table_time_ms(t, time);
-}
-
-static bool has_time(const struct promql_series *s, int64_t ms)
-{
-    const struct rows all = {.count = s->count, .times = (int64_t *)(uintptr_t)s->times};
-    size_t at = rows_find(&all, 0, ms);
-    return at < s->count && s->times[at] == ms;
-}
-
-/* Skips table rows that arrived late, so that they do not hide a bucket. Rows expire oldest first,
- * so if the table lacks a bucket's last sample, its rows before that time are late. Late rows from
- * earlier buckets are kept. */
-static void pass_late_rows(struct points *p, const struct promql_history *h, int64_t last_time)
-{
-    const struct rollup_definition *d = &h->view->offer.view->declared.rollup;
-    int64_t last_ms = ms_of(h, last_time);
-    if (last_ms < next_row_ms(p) || last_ms >= p->end_ms || has_time(p->rows, last_ms)) {
+    struct promql_span *s = &b->span;
+    const struct promql_span *before = &p->before;
+    enum promql_summary summary = p->history->summary;
+    int64_t first_ms = (s->first_ms != PROMQL_NEVER ? s->first_ms : b->start_ms) + 1;
+    bool goes_on = s->first_ms == PROMQL_NEVER && p->before_end_ms == b->start_ms &&
+                   before->stale_ms == PROMQL_NEVER;
+    s->first = s->last;
+    s->first_ms = s->last_ms;
+    if (p->history->only_stored || first_ms >= s->last_ms || s->count < 2) {
         return;
     }
-    int64_t start = 0;
-    int64_t end = 0;
-    bucket_range(&(struct bucket_scale){d->width, d->origin}, last_time, &start, &end);
-    while (next_row_ms(p) < last_ms) {
-        size_t row = p->row++;
-        if (p->rows->times[row] < ms_of(h, start) &&
-            (h->summary == PROMQL_ENDS || promql_has(p->rows, row))) {
-            add_point(p, p->rows->times[row], p->rows->values[row], 1);
+    if (summary == PROMQL_TOTAL && b->measure == MEASURE_SUM) {
+        s->first = promql_float(s->summary / s->count);
+    } else if (summary == PROMQL_ENDS || summary == PROMQL_DROPS) {
+        if (!goes_on) {
+            return;
+        }
+        s->first = before->last;
+    }
+    s->first_ms = first_ms;
+    if (summary == PROMQL_DROPS && s->last.value > s->first.value) {
+        s->first.value += (s->last.value - s->first.value) * (double)(first_ms - before->last_ms) /
+                          (double)(s->last_ms - before->last_ms);
+    }
+}
+
+/* Returns whether the summary is a guess. */
+static bool estimate_summary(enum promql_summary summary, struct promql_frozen *b)
+{
+    struct promql_span *s = &b->span;
+    if (summary == PROMQL_ENDS || summary == PROMQL_NUMBER_OF || b->measure == MEASURE_DROPS ||
+        b->measure == MEASURE_SUM) {
+        return false;
+    }
+    /* SQL treats NaN as the greatest value, while PromQL ignores it. */
+    bool has_extreme = b->measure != MEASURE_COUNT && !isnan(s->summary);
+    if (summary == PROMQL_DROPS) {
+        double peak = has_extreme ? fmax(s->summary, s->first.value) : s->first.value;
+        s->summary = peak > s->last.value ? peak : 0;
+        return s->summary != 0;
+    }
+    if (!has_extreme) {
+        s->summary = promql_summary_add(summary, s->first.value, s->last.value) *
+                     (summary == PROMQL_TOTAL ? s->count / 2 : 1);
+    }
+    return !has_extreme && s->count > 1;
+}
+
+/* --- buckets and rows --- */
+
+static void keep_rows(struct pass *p, size_t end)
+{
+    struct promql_series *rows = p->rows;
+    if (p->kept_count == p->row) {
+        p->kept_count = end;
+        p->row = end;
+    }
+    for (; p->row < end; p->row++) {
+        ((int64_t *)(uintptr_t)rows->times)[p->kept_count] = rows->times[p->row];
+        promql_set(p->scratch, rows, p->kept_count++, promql_at(rows, p->row));
+    }
+}
+
+/* Whether the table has all rows of the bucket. Otherwise its rows of that time are late or partly
+ * expired, and are dropped. */
+static bool prefer_rows(struct pass *p, const struct promql_frozen *b)
+{
+    if (p->row == p->rows->count || p->rows->times[p->row] >= b->end_ms) {
+        return false;
+    }
+    keep_rows(p, promql_skip_until(p->rows, p->row, b->start_ms - 1));
+    size_t last = promql_skip_until(p->rows, p->row, b->span.last_ms - 1);
+    size_t end = promql_skip_until(p->rows, p->row, b->end_ms - 1);
+    if (end - p->row >= b->row_count && last < end && p->rows->times[last] == b->span.last_ms &&
+        p->rows->times[p->row] <= b->span.first_ms) {
+        return true;
+    }
+    p->row = end;
+    return false;
+}
+
+static void add_bucket(struct pass *p, struct promql_source *source, struct promql_frozen *b)
+{
+    struct promql_history *h = p->history;
+    struct promql_span *s = &b->span;
+    if (s->last_ms != PROMQL_NEVER && prefer_rows(p, b)) {
+        return;
+    }
+    if (s->last_ms != PROMQL_NEVER && !is_sample(s->last)) {
+        estimate_last(h, b);
+    }
+    if (!is_sample(s->last)) {
+        source->is_incomplete |= s->count > 0 && b->end_ms > h->period.from_ms;
+        promql_spans_end(&h->spans, s->stale_ms);
+        return;
+    }
+    bool lacks_first = !is_sample(s->first) || s->first_ms > s->last_ms;
+    if (lacks_first) {
+        promql_spans_end(&h->spans, s->first_ms);
+        estimate_first(p, b);
+    }
+    bool is_estimated = estimate_summary(h->summary, b);
+    if (lacks_first) {
+        p->before = *s;
+        p->before_end_ms = b->end_ms;
+    }
+    /* A loaded bucket can have any times, but spans must ascend. */
+    if (s->first_ms < b->start_ms || s->last_ms >= b->end_ms) {
+        s->last_ms = b->end_ms - 1;
+        s->first_ms = b->start_ms;
+    }
+    if (s->last_ms >= h->period.from_ms && s->first_ms <= h->period.to_ms) {
+        *promql_spans_add(h->arena, &h->spans) = *s;
+        source->is_used = true;
+        source->is_estimated |= is_estimated;
+    }
+}
+
+static struct promql_source *source_of(struct promql_history *h, const struct promql_view *view)
+{
+    for (uint32_t i = 0; i < h->sources.count; i++) {
+        if (((struct promql_source *)h->sources.items[i])->view == view) {
+            return h->sources.items[i];
         }
     }
+    struct promql_source *s = sql_take(h->arena, sizeof *s);
+    *s = (struct promql_source){view, .reader = promql_buckets_open(h->arena, view, h->summary)};
+    sql_list_add(h->arena, &h->sources, s);
+    return s;
 }
 
-static const struct aggregate_state *state_of(const struct points *p,
-                                              const struct aggregate_state *states,
-                                              enum measure_function f,
-                                              const struct aggregate_state *fallback)
+/* Reads the buckets that start at 'from_ms' or later. */
+static void read_view(struct pass *p, const struct promql_view *view, const struct series *series,
+                      int64_t from_ms)
 {
-    return (p->measures & 1U << f) != 0 ? &states[f] : fallback;
+    struct promql_history *h = p->history;
+    /* estimate_first() needs the bucket before the period. */
+    struct promql_period starts = {h->period.from_ms - (2 * view->width_ms) + 1, h->period.to_ms};
+    starts.from_ms = from_ms > starts.from_ms ? from_ms : starts.from_ms;
+    starts.to_ms = view->until_ms <= starts.to_ms ? view->until_ms - 1 : starts.to_ms;
+    struct promql_source *source = source_of(h, view);
+    promql_buckets_begin(source->reader, series, starts);
+    struct promql_frozen bucket;
+    while (!(h->only_presence && h->spans.count > 0) &&
+           promql_buckets_next(source->reader, p->scratch, &bucket)) {
+        add_bucket(p, source, &bucket);
+    }
 }
 
-static void add_bucket(void *points, const struct aggregate_state *states)
+/* Returns the first view that contains the series, or else the last view, or NULL. */
+static const struct promql_view *view_for(struct promql_history *h, const struct promql_stored *s)
 {
-    struct points *p = points;
-    const struct promql_history *h = p->history;
-    const struct aggregate_state *last = &states[MEASURE_LAST];
-    const struct aggregate_state *first = state_of(p, states, MEASURE_FIRST, last);
-    const struct aggregate_state *summary =
-        h->summary != PROMQL_ENDS ? state_of(p, states, summary_measures[h->summary], NULL) : NULL;
-    if (last->count == 0 || (summary != NULL && summary->count == 0)) {
-        return;
-    }
-    /* SQL treats NaN as the greatest value, while PromQL ignores it. The true extreme is then
-     * unknown, so use the first and last samples. */
-    if (summary != NULL && h->summary != PROMQL_TOTAL && isnan(metric_value_of(summary->extreme))) {
-        summary = NULL;
-    }
-    pass_late_rows(p, h, last->end.time);
-    int64_t first_ms = ms_of(h, first->end.time);
-    int64_t last_ms = ms_of(h, last->end.time);
-    if (summary != NULL && h->summary != PROMQL_ENDS_AND_PEAK) {
-        bool is_total = h->summary == PROMQL_TOTAL;
-        add_point(p, last_ms,
-                  is_total ? summary->real_sum.value : metric_value_of(summary->extreme),
-                  is_total ? (double)state_of(p, states, MEASURE_COUNT, summary)->count : 1);
-        return;
-    }
-    if (first_ms < last_ms) {
-        add_point(p, first_ms, value_of(first), 1);
-    }
-    /* If the bucket's maximum exceeds its last value, the counter was reset or has ended. Add the
-     * maximum just before the last sample. */
-    if (summary != NULL && !(metric_value_of(summary->extreme) <= value_of(last))) {
-        add_point(p, last_ms - 1, metric_value_of(summary->extreme), 1);
-    }
-    add_point(p, last_ms, value_of(last), 1);
-}
-
-static unsigned choose_measures(const struct promql_history *h)
-{
-    const struct sample_view *offer = &h->view->offer;
-    unsigned measures = 0;
-    for (enum measure_function f = 0; f <= MEASURE_LAST; f++) {
-        /* A view with SQL aggregate states also needs COUNT, because a sum from LOAD FROZEN has no
-         * count. */
-        bool is_wanted =
-            f >= MEASURE_FIRST ||
-            (h->summary != PROMQL_ENDS && f == summary_measures[h->summary]) ||
-            (f == MEASURE_COUNT && h->summary == PROMQL_TOTAL && offer->state_count > 0);
-        measures |= is_wanted && offer->measures[f].exists ? 1U << f : 0;
-    }
-    return measures;
-}
-
-/* Returns the first view that contains the series, or else the last view. */
-static const struct promql_view *view_for(const struct tsdb_view *v, struct sql_list views,
-                                          const struct series *series)
-{
-    for (uint32_t i = 0; i + 1 < views.count; i++) {
-        const struct promql_view *h = views.items[i];
-        if (rollup_twin(catalog_table_of_id(v->version->catalog, h->offer.view->id)->store,
-                        series->id) != NULL) {
-            return h;
+    struct sql_list views = h->views.chosen[s->table];
+    for (uint32_t i = 0; i < views.count; i++) {
+        if (i + 1 == views.count ||
+            promql_buckets_cover(source_of(h, views.items[i])->reader, s->series)) {
+            return views.items[i];
         }
     }
-    return views.items[views.count - 1];
+    return NULL;
 }
 
-static void read_buckets(struct points *p, const struct series *series, int64_t from_ms)
+void promql_history_add(struct promql_history *h, struct sql_arena *scratch,
+                        const struct promql_stored *stored, struct promql_series *rows)
 {
-    const struct promql_view *view = p->history->view;
-    struct promql_period starts = {from_ms - view->width_ms + 1,
-                                   (p->end_ms < view->frozen_ms ? p->end_ms : view->frozen_ms) - 1};
-    p->measures = choose_measures(p->history);
-    if (starts.from_ms <= starts.to_ms) {
-        promql_read_buckets(&(struct promql_bucket_reading){p->arena, view, series, starts,
-                                                            p->measures, add_bucket, p});
+    struct pass p = {h, scratch, rows, .before_end_ms = PROMQL_NEVER};
+    size_t middle = h->spans.count;
+    int64_t from_ms = INT64_MIN;
+    for (const struct promql_view *view = view_for(h, stored); view != NULL; view = view->finer) {
+        read_view(&p, view, stored->series, from_ms);
+        from_ms = view->until_ms > from_ms ? view->until_ms : from_ms;
     }
+    keep_rows(&p, rows->count);
+    rows->count = p.kept_count;
+    promql_spans_merge(scratch, &h->spans, middle, h->summary);
 }
 
-void promql_add_history(struct sql_arena *a, struct promql_history *h, const struct series *series,
-                        struct promql_period period, struct promql_series *s)
+void promql_history_finish(struct promql_history *h, struct sql_arena *scratch,
+                           struct promql_series *rows)
 {
-    struct points p = {.arena = a, .history = h, .rows = s, .end_ms = period.to_ms + 1};
-    if (series != NULL) {
-        h->view = view_for(a->context->view, h->views.chosen, series);
-        read_buckets(&p, series, period.from_ms);
-    }
-    size_t first = 0;
-    while (first < p.count && p.times[first] < period.from_ms) {
-        first++;
-    }
-    h->count = p.count - first;
-    if (h->count == 0) {
+    size_t middle = h->spans.count;
+    size_t count = middle > 0 ? promql_skip_until(rows, 0, h->spans.items[middle - 1].last_ms) : 0;
+    if (count == 0) {
         return;
     }
-    PROMQL_ASSERT(a->context, p.row <= s->count);
-    size_t rest = s->count - p.row;
-    reserve(&p, rest);
-    for (size_t i = 0; i < rest; i++) {
-        p.times[p.count + i] = s->times[p.row + i];
-        p.values[p.count + i] = s->values[p.row + i];
+    for (size_t i = 0; i < count; i++) {
+        *promql_spans_add(h->arena, &h->spans) =
+            promql_span_of(rows->times[i], promql_at(rows, i), h->summary);
     }
-    h->weights = p.weights + first;
-    *s =
-        (struct promql_series){s->labels, h->count + rest, p.times + first, p.values + first, NULL};
+    promql_spans_merge(scratch, &h->spans, middle, h->summary);
+    *rows = (struct promql_series){rows->labels, rows->count - count, rows->times + count,
+                                   rows->values + count,
+                                   rows->histograms != NULL ? rows->histograms + count : NULL};
+}
+
+void promql_history_release(struct promql_history *h)
+{
+    for (uint32_t i = 0; i < h->sources.count; i++) {
+        promql_buckets_close(((struct promql_source *)h->sources.items[i])->reader);
+    }
 }

@@ -2,7 +2,7 @@
 /* Reads the samples of one series after another. Stored series with equal labels (twins) are merged
  * into one. */
 #include "base/text/calendar.h"
-#include "promql/stored/promql_stored.h"
+#include "promql/stored/promql_history.h"
 #include "tsdb/catalog/series.h"
 
 /* The rows of one table. */
@@ -32,7 +32,9 @@ struct reader {
 
 static void release(void *reader)
 {
-    metric_histogram_deinit(&((struct reader *)reader)->decoded);
+    struct reader *r = reader;
+    metric_histogram_deinit(&r->decoded);
+    promql_history_release(r->history);
 }
 
 /* Writes the series that belong to 'table' to 'out', which may be NULL, and returns their
@@ -112,26 +114,31 @@ static bool is_null(const struct batch_column *column, size_t row)
     return column->nulls != NULL && column->nulls[row] != 0;
 }
 
+struct promql_sample promql_decode(struct sql_arena *a, struct metric_histogram *decoded,
+                                   struct bytes buckets)
+{
+    struct err e;
+    if (metric_histogram_decode(decoded, decoded->count, decoded->sum, buckets, &e) != ERR_OK) {
+        promql_fail(a->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                    "a row of table \"%s\" is no histogram: %s; delete that row",
+                    METRIC_HISTOGRAMS_TABLE, e.text);
+    }
+    /* Discard the sender's counter reset hint. It refers to the sender's previous sample, which may
+     * not be the previous stored sample. */
+    if (decoded->reset_hint != METRIC_RESET_GAUGE) {
+        decoded->reset_hint = METRIC_RESET_UNKNOWN;
+    }
+    return promql_histogram(promql_histogram_copy(a, decoded));
+}
+
 static struct promql_sample decode(struct reader *r, const struct scan_batch *b, size_t row)
 {
     if (is_null(&b->columns[3], row)) {
         return PROMQL_NONE;
     }
-    double count = metric_value_of(b->columns[1].words[row]);
-    double sum = metric_value_of(b->columns[2].words[row]);
-    struct err e;
-    if (metric_histogram_decode(&r->decoded, count, sum,
-                                scan_batch_string(b, b->columns[3].words[row]), &e) != ERR_OK) {
-        promql_fail(r->reading->context, SQLSTATE_INVALID_PARAMETER_VALUE,
-                    "a row of table \"%s\" is no histogram: %s; delete that row", b->table->name,
-                    e.text);
-    }
-    /* Discard the sender's counter reset hint. It refers to the sender's previous sample, which may
-     * not be the previous stored sample. */
-    if (r->decoded.reset_hint != METRIC_RESET_GAUGE) {
-        r->decoded.reset_hint = METRIC_RESET_UNKNOWN;
-    }
-    return promql_histogram(promql_histogram_copy(&r->scratch, &r->decoded));
+    r->decoded.count = metric_value_of(b->columns[1].words[row]);
+    r->decoded.sum = metric_value_of(b->columns[2].words[row]);
+    return promql_decode(&r->scratch, &r->decoded, scan_batch_string(b, b->columns[3].words[row]));
 }
 
 static void append_rows(struct reader *r, enum promql_table table, size_t first, size_t count)
@@ -213,19 +220,20 @@ static struct promql_series read_rows(struct reader *r, const struct promql_stor
 static struct promql_series read_series(struct reader *r, const struct promql_stored *stored)
 {
     struct promql_series s = read_rows(r, stored);
-    if (r->history->views.chosen.count > 0) {
-        bool is_needed =
-            stored->table == PROMQL_FLOATS && (!r->reading->only_newest || s.count == 0);
-        promql_add_history(&r->scratch, r->history, is_needed ? stored->series : NULL,
-                           r->reading->period, &s);
+    struct promql_history *h = r->history;
+    size_t span_count = h->spans.count;
+    if (h->views.width_ms > 0 && (!h->only_presence || s.count == 0)) {
+        promql_history_add(h, &r->scratch, stored, &s);
     }
+    /* Histograms come first among twins, so only floats can have merged into their spans. */
+    h->has_histograms |=
+        stored->table == PROMQL_HISTOGRAMS && s.count + h->spans.count > span_count;
     return s;
 }
 
 /* One input of a merge. */
 struct side {
     struct promql_series samples;
-    struct promql_history history;
     size_t at;
 };
 
@@ -234,33 +242,23 @@ static int64_t next_ms(const struct side *s)
     return s->at < s->samples.count ? s->samples.times[s->at] : INT64_MAX;
 }
 
-/* Merges two series with equal labels. At equal times, 'first' wins unless it has a stale marker.
- * Updates r->history for the result. */
+/* Merges two series with equal labels. At equal times, 'first' wins unless it has a stale marker. */
 static struct promql_series merge(struct reader *r, struct side *first, struct side *second)
 {
     struct sql_arena *a = &r->scratch;
     size_t count = first->samples.count + second->samples.count;
     int64_t *times = sql_take(a, count * sizeof *times);
-    double *weights = sql_take(a, count * sizeof *weights);
     struct promql_series *out =
         promql_series_new(a, first->samples.labels, (struct promql_grid){times, count});
     size_t n = 0;
-    r->history->count = 0;
-    r->history->weights = weights;
     while (first->at + second->at < count) {
         struct side *s = next_ms(first) < next_ms(second) ? first : second;
         if (next_ms(first) == next_ms(second)) {
             s = promql_has(&first->samples, first->at) ? first : second;
             (s == first ? second : first)->at++;
         }
-        size_t at = s->at++;
-        /* Drop stale markers now. A range would drop them later, which would misalign 'weights'. */
-        if (r->history->summary == PROMQL_ENDS || promql_has(&s->samples, at)) {
-            times[n] = s->samples.times[at];
-            weights[n] = at < s->history.count ? s->history.weights[at] : 1;
-            promql_set(a, out, n++, promql_at(&s->samples, at));
-            r->history->count = at < s->history.count ? n : r->history->count;
-        }
+        times[n] = next_ms(s);
+        promql_set(a, out, n++, promql_at(&s->samples, s->at++));
     }
     out->count = n;
     return *out;
@@ -274,9 +272,9 @@ static struct promql_series read_twins(struct reader *r, const struct promql_sto
         s = *promql_series_copy(&r->scratch, &s);
     }
     for (stored = stored->twin; stored != NULL; stored = stored->twin) {
-        struct side first = {s, *r->history, 0};
+        struct side first = {s, 0};
         s = read_series(r, stored);
-        s = merge(r, &first, &(struct side){s, *r->history, 0});
+        s = merge(r, &first, &(struct side){s, 0});
     }
     return s;
 }
@@ -305,8 +303,11 @@ void promql_read(const struct promql_reading *reading)
     open_source(&r, PROMQL_FLOATS);
     open_source(&r, PROMQL_HISTOGRAMS);
     for (uint32_t i = 0; i < reading->stored.count; i++) {
+        r.history->spans.count = 0;
+        r.history->has_histograms = false;
         struct promql_series s = read_twins(&r, stored_at(reading->stored, i));
-        if (s.count > 0) {
+        promql_history_finish(r.history, &r.scratch, &s);
+        if (s.count + r.history->spans.count > 0) {
             VERIFY(promql_labels_are_sorted(s.labels));
             VERIFY(promql_series_times_rise(&s));
             reading->take(reading->self, &s);

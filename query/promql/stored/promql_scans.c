@@ -74,7 +74,7 @@ static void release(void *scan)
     sql_account(s->context, s->accounted, 0);
 }
 
-static int64_t to_table_time(const struct table *t, int64_t ms)
+int64_t promql_table_time(const struct table *t, int64_t ms)
 {
     int64_t time = 0;
     if (__builtin_mul_overflow(ms, table_units_per_ms(t), &time)) {
@@ -95,11 +95,11 @@ struct series_gaps promql_gaps_of(struct sql_context *c, const struct table *t,
         sql_fail_with(c, &e);
         promql_leave(c);
     }
-    int64_t end = to_table_time(t, period.to_ms + 1);
+    int64_t end = promql_table_time(t, period.to_ms + 1);
     return (struct series_gaps){.view = v,
                                 .table = found,
-                                .from =
-                                    end > INT64_MIN ? to_table_time(t, period.from_ms) : INT64_MAX,
+                                .from = end > INT64_MIN ? promql_table_time(t, period.from_ms)
+                                                        : INT64_MAX,
                                 .until = end > INT64_MIN ? end - 1 : INT64_MIN};
 }
 
@@ -123,8 +123,8 @@ void promql_scan_open(struct promql_scan *s, struct sql_context *c, const struct
     query.table_id = t->id;
     query.has_from = true;
     query.has_until = true;
-    query.from = to_table_time(t, period.from_ms);
-    query.until = to_table_time(t, period.to_ms + 1);
+    query.from = promql_table_time(t, period.from_ms);
+    query.until = promql_table_time(t, period.to_ms + 1);
     struct err e;
     bool was_paused = sql_guard_pause();
     enum err_code code = tsdb_scan_open_query(view_of_table(c->view, &t), &query, &s->scan, &e);

@@ -3,7 +3,7 @@
  *
  * The label index gives candidates. Those that are known to have no samples in the period are
  * dropped, and each of the others is tested against all matchers. */
-#include "promql/stored/promql_stored.h"
+#include "promql/stored/promql_history.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/functions/text/sql_chars.h"
 #include "tsdb/ended/loaded_series.h"
@@ -461,7 +461,7 @@ static void search_table(struct searcher *s, const struct table *t)
     }
     /* With frozen buckets, a series without rows in the period may still have samples, so it cannot
      * be skipped. */
-    s->uses_gaps = s->table != PROMQL_FLOATS || !promql_has_frozen(c, t, search->period);
+    s->uses_gaps = !promql_has_frozen(c, t, search->period);
     if (series_set_ended(t->series) != NULL) {
         examine_ended(s);
     }

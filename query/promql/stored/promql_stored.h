@@ -7,7 +7,6 @@
 #define TIDEMARK_SQL_PROMQL_STORED_PROMQL_STORED_H
 
 #include "promql/syntax/promql_syntax.h"
-#include "sql/states/sample_views.h"
 #include "tsdb/metrics/series_gaps.h"
 #include "tsdb/query/scan.h"
 
@@ -62,89 +61,26 @@ void promql_search(const struct promql_search *search);
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period);
 
-/* --- promql_views.c: the materialized views that stand for expired samples --- */
-
-struct promql_view {
-    struct sample_view offer;
-    const struct table *table; /* the table of samples that the view aggregates */
-    int64_t width_ms;
-    /* The end of the frozen buckets of this view or of a view that it is built on. */
-    int64_t frozen_ms;
-};
-
-/* The materialized views chosen for a period. Immutable, so that threads can share it. */
-struct promql_views {
-    /* struct promql_view, best first. Each has frozen buckets at or after the period's start. Only
-     * a view with a WHERE clause is followed by another, which covers the series that it lacks. */
-    struct sql_list chosen;
-    int64_t width_ms;         /* the greatest bucket width in 'chosen'; 0 if it is empty */
-    int64_t frozen_ms;        /* the greatest frozen_ms in 'chosen'; 0 if it is empty */
-    struct sql_list warnings; /* messages about expired data that the result may lack */
-};
-
-/* Whether any materialized view of 't' has frozen buckets at or after the period's start. */
-bool promql_has_frozen(const struct sql_context *c, const struct table *t,
-                       struct promql_period period);
-/* Chooses the materialized views for the period. The arena must belong to the statement's own
- * context, because the views' queries are bound. */
-struct promql_views promql_find_views(struct sql_arena *a, struct promql_period period);
-
-/* --- promql_buckets.c --- */
-
-struct aggregate_state;
-
-struct promql_bucket_reading {
-    struct sql_arena *arena;
-    const struct promql_view *view;
-    const struct series *series;
-    struct promql_period starts;
-    /* A bit for each enum measure_function to read; the view must store them all. */
-    unsigned measures;
-    /* Called for each bucket in ascending time order. 'states' is indexed by enum
-     * measure_function. */
-    void (*take)(void *self, const struct aggregate_state *states);
-    void *self;
-};
-
-void promql_read_buckets(const struct promql_bucket_reading *r);
-
-/* --- promql_history.c: samples from the frozen buckets of a materialized view --- */
-
-/* The samples that represent a frozen bucket. If the view lacks the required aggregate, PROMQL_ENDS
- * is used. */
-enum promql_summary {
-    PROMQL_ENDS, /* the bucket's first and last samples */
-    /* The first and last samples, and between them the maximum if it exceeds the last. */
-    PROMQL_ENDS_AND_PEAK,
-    /* This and the next two give one sample, at the time of the bucket's last sample. */
-    PROMQL_LEAST,
-    PROMQL_GREATEST,
-    PROMQL_TOTAL, /* the sum */
-};
-
-struct promql_history {
-    struct promql_views views;
-    enum promql_summary summary;
-    /* Results for the series that was read last: */
-    const struct promql_view *view; /* the view that supplied the buckets, if 'count' is not 0 */
-    size_t count; /* the number of leading samples, up to the last one made from a bucket */
-    /* For each of the first 'count' samples, how many original samples it represents. */
-    const double *weights;
-};
-
-/* Prepends samples made from frozen buckets to the float series 's', for the times whose rows have
- * expired. 'series' may be NULL. */
-void promql_add_history(struct sql_arena *a, struct promql_history *h, const struct series *series,
-                        struct promql_period period, struct promql_series *s);
-
 /* --- promql_reader.c --- */
+
+struct promql_history;
+
+/* Returns the index of the first sample from 'at' on that is later than 'time_ms'. */
+static inline size_t promql_skip_until(const struct promql_series *samples, size_t at,
+                                       int64_t time_ms)
+{
+    while (at < samples->count && samples->times[at] <= time_ms) {
+        at++;
+    }
+    return at;
+}
 
 struct promql_reading {
     struct sql_context *context;
     struct sql_list stored;
     struct promql_period period;
     bool only_newest; /* the caller needs only the last sample of each series */
-    /* Called for each series that has samples or stale markers, in the order of 'stored'. A
+    /* Called for each series that has samples, stale markers or spans, in the order of 'stored'. A
      * histogram has the hint METRIC_RESET_GAUGE or METRIC_RESET_UNKNOWN. Series with equal labels
      * are merged, and at equal times the first one's sample wins. 's' is valid only during the
      * call. */
@@ -155,6 +91,10 @@ struct promql_reading {
 };
 
 void promql_read(const struct promql_reading *reading);
+/* Decodes a stored histogram into the arena. The caller sets the count and the sum of 'decoded',
+ * which is scratch space, and releases it. */
+struct promql_sample promql_decode(struct sql_arena *a, struct metric_histogram *decoded,
+                                   struct bytes buckets);
 
 /* --- promql_scans.c: table scans that are released if the statement is aborted --- */
 
@@ -172,6 +112,8 @@ const struct table *promql_find_table(struct sql_context *c, const char *name);
 const struct table *promql_find_samples(struct sql_context *c, enum promql_table table);
 /* The position of a text tag in the batches of the table. */
 size_t promql_find_tag(struct sql_context *c, const struct table *t, const char *name);
+/* Converts milliseconds to the unit of the table, and saturates on overflow. */
+int64_t promql_table_time(const struct table *t, int64_t ms);
 /* Prepares a filter for the series that have no rows in the period. The result's table is 't' as
  * the read view sees it. */
 struct series_gaps promql_gaps_of(struct sql_context *c, const struct table *t,

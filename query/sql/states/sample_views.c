@@ -9,7 +9,9 @@
 
 static size_t place_of_values(const struct table *t)
 {
-    return table_find_column(t, bytes_str(METRIC_VALUE_COLUMN), 0);
+    bool has_histograms = strcmp(t->name, METRIC_HISTOGRAMS_TABLE) == 0;
+    return table_find_column(
+        t, bytes_str(has_histograms ? METRIC_COUNT_COLUMN : METRIC_VALUE_COLUMN), 0);
 }
 
 bool sql_table_has_samples(const struct table *t)
@@ -23,12 +25,12 @@ bool sql_table_has_samples(const struct table *t)
     return has;
 }
 
-static void find_words(struct sample_view *s, uint32_t column_id)
+static void find_words(struct sample_view *s)
 {
-    for (enum measure_function f = 0; f <= MEASURE_LAST; f++) {
+    for (enum measure_function f = 0; f <= MEASURE_DROPS; f++) {
         struct sample_measure *m = &s->measures[f];
         for (int nulls = 0; nulls <= (f >= MEASURE_FIRST) && !m->exists; nulls++) {
-            const struct rollup_measure wanted = {f, nulls != 0, VALUE_DOUBLE, column_id, 0};
+            const struct rollup_measure wanted = {f, nulls != 0, VALUE_DOUBLE, s->column_id, 0};
             m->exists = rollup_find_word(&s->view->declared.rollup, &wanted) != 0;
             m->with_nulls = wanted.with_nulls;
         }
@@ -38,9 +40,10 @@ static void find_words(struct sample_view *s, uint32_t column_id)
 static bool aggregates_values(const struct sql_plan *scan, const struct sql_plan_call *call)
 {
     struct sql_list args = call->call->args;
-    return call->filter == NULL && args.count > 0 &&
-           sql_expr_equal(args.items[0], scan->defined.items[place_of_values(scan->scan.table)]) &&
-           (args.count == 1 || sql_expr_equal(args.items[1], scan->defined.items[0]));
+    size_t at = sql_is_call(call->call, "counter_agg") ? 1 : 0; /* it takes the time first */
+    return call->filter == NULL && args.count > at &&
+           sql_expr_equal(args.items[at], scan->defined.items[place_of_values(scan->scan.table)]) &&
+           (args.count == 1 || sql_expr_equal(args.items[1 - at], scan->defined.items[0]));
 }
 
 static void find_states(struct sample_view *s, const struct sql_table_groups *stored)
@@ -55,7 +58,7 @@ static void find_states(struct sample_view *s, const struct sql_table_groups *st
         {"sum", MEASURE_SUM, false},     {"min", MEASURE_MIN, false},
         {"max", MEASURE_MAX, false},     {"first value", MEASURE_FIRST, false},
         {"first", MEASURE_FIRST, true},  {"last value", MEASURE_LAST, false},
-        {"last", MEASURE_LAST, true},
+        {"last", MEASURE_LAST, true},    {"counter_agg", MEASURE_DROPS, false},
     };
     for (size_t i = 0; i < SQL_COUNT(forms); i++) {
         struct sample_measure *m = &s->measures[forms[i].function];
@@ -74,12 +77,12 @@ static void find_states(struct sample_view *s, const struct sql_table_groups *st
 struct sample_view sql_sample_view_of(struct sql_arena *a, const struct table *t,
                                       const struct table *view)
 {
-    struct sample_view s = {.view = view};
+    struct sample_view s = {.view = view, .column_id = t->columns[place_of_values(t)].id};
     struct sql_program program = {.arena = a};
     struct sql_table_groups query;
     struct sql_layout layout;
     if (!rollup_has_states(&view->declared.rollup)) {
-        find_words(&s, t->columns[place_of_values(t)].id);
+        find_words(&s);
     } else if (sql_bind_view_groups(&program, view, &query) &&
                sql_stored_layout(&program, view, &query, &layout)) {
         find_states(&s, &layout.stored);
