@@ -23,18 +23,28 @@ static struct bytes group_of(struct promql_task *t, struct bytes labels)
 
 /* --- sum, avg, min, max, count, group, stddev and stdvar --- */
 
-static void fold_series(void *grouping, const struct promql_series *s)
+struct promql_accumulator *promql_group_at(struct promql_task *t, struct promql_map *groups,
+                                           struct bytes labels, struct promql_steps steps)
+{
+    struct promql_entry *group = promql_map_put(groups, labels);
+    if (group->value == NULL) {
+        group->value = sql_new(t->arena, 1, sizeof(struct promql_strip));
+    }
+    return promql_strip_cover(t->arena, group->value, sizeof(struct promql_accumulator), steps,
+                              t->grid.count);
+}
+
+static void fold_series(void *grouping, const struct promql_series *all)
 {
     struct grouping *g = grouping;
     struct promql_task *t = g->task;
-    if (promql_series_is_empty(s)) {
+    struct promql_steps steps = promql_steps_of(all);
+    if (steps.count == 0) {
         return;
     }
-    struct promql_entry *group = promql_map_put(g->groups, group_of(t, s->labels));
-    if (group->value == NULL) {
-        group->value = sql_new(t->arena, s->count, sizeof(struct promql_accumulator));
-    }
-    struct promql_accumulator *each = group->value;
+    const struct promql_series part = promql_series_part(all, steps.first, steps.count);
+    const struct promql_series *s = &part;
+    struct promql_accumulator *each = promql_group_at(t, g->groups, group_of(t, s->labels), steps);
     if (s->histograms == NULL) {
         promql_accumulate_floats((enum promql_statistic)t->node->function->variant, each, s);
         return;
@@ -58,10 +68,12 @@ void promql_run_aggregate(struct promql_task *t)
     promql_fold_in_slices(t, &groups);
     for (uint32_t i = 0; i < groups.entries.count; i++) {
         const struct promql_entry *group = promql_map_at(&groups, i);
-        const struct promql_accumulator *each = group->value;
+        const struct promql_strip *strip = group->value;
+        const struct promql_accumulator *each = strip->items;
         struct promql_series *out = promql_begin(t, group->key);
-        for (size_t step = 0; step < out->count; step++) {
-            promql_set(t->scratch, out, step, promql_conclude(t, &each[step], (struct bytes){0}));
+        for (size_t k = 0; k < strip->steps.count; k++) {
+            promql_set(t->scratch, out, strip->steps.first + k,
+                       promql_conclude(t, &each[k], (struct bytes){0}));
         }
         promql_emit(t, out);
         sql_arena_reset(t->scratch);
@@ -116,7 +128,8 @@ static struct promql_map collect_groups(struct promql_task *t)
     struct promql_map groups = {.arena = t->arena};
     struct sql_list all = promql_collect(t, input_of(t));
     for (uint32_t i = 0; i < all.count; i++) {
-        struct promql_series *s = all.items[i];
+        struct promql_held *held = all.items[i];
+        const struct promql_series *s = &held->series;
         if (s->histograms != NULL) {
             promql_note(t, PROMQL_INFO, input_of(t), "ignored histogram in %s aggregation",
                         t->node->function->name);
@@ -125,7 +138,7 @@ static struct promql_map collect_groups(struct promql_task *t)
         if (group->value == NULL) {
             group->value = sql_new(t->arena, 1, sizeof(struct sql_list));
         }
-        sql_list_add(t->arena, group->value, s);
+        sql_list_add(t->arena, group->value, held);
         sql_arena_reset(t->scratch);
     }
     return groups;
@@ -142,9 +155,9 @@ void promql_run_quantile(struct promql_task *t)
         for (size_t step = 0; step < out->count; step++) {
             size_t count = 0;
             for (uint32_t k = 0; k < members->count; k++) {
-                const struct promql_series *s = members->items[k];
-                values[count] = s->values[step];
-                count += promql_has_float(s, step);
+                struct promql_sample s = promql_held_at(members->items[k], step);
+                values[count] = s.value;
+                count += promql_is_float(s);
             }
             if (count > 0) {
                 out->values[step] = promql_quantile_of(quantiles[step], values, count);
@@ -178,9 +191,9 @@ static size_t rank_series(const struct promql_task *t, struct sql_list series, s
     bool is_full = false; /* ranks[wanted - 1] is the score to beat */
     sql_charge((size_t)series.count * 4 * SQL_WORK_STEP);
     for (uint32_t i = 0; i < series.count && wanted > 0; i++) {
-        const struct promql_series *s = series.items[i];
-        struct rank r = {s->values[step] * t->node->function->variant, i};
-        if (!promql_has_float(s, step) || (is_full && compare_ranks(&r, &ranks[wanted - 1]) > 0)) {
+        struct promql_sample s = promql_held_at(series.items[i], step);
+        struct rank r = {s.value * t->node->function->variant, i};
+        if (!promql_is_float(s) || (is_full && compare_ranks(&r, &ranks[wanted - 1]) > 0)) {
             continue;
         }
         ranks[count++] = r;
@@ -197,24 +210,30 @@ static size_t rank_series(const struct promql_task *t, struct sql_list series, s
 static void emit_best(struct promql_task *t, struct sql_list members, const double *limits)
 {
     struct rank *ranks = sql_take(t->scratch, members.count * sizeof *ranks);
-    struct promql_series **outputs = sql_new(t->scratch, members.count, sizeof(void *));
+    struct promql_held **outputs = sql_new(t->scratch, members.count, sizeof(void *));
     struct sql_list chosen = {0};
     for (size_t step = 0; step < t->grid.count; step++) {
         size_t wanted = (size_t)fmin(fmax(limits[step], 0), members.count);
         size_t count = rank_series(t, members, step, wanted, ranks);
         for (size_t i = 0; i < count; i++) {
-            const struct promql_series *s = members.items[ranks[i].index];
-            struct promql_series **out = &outputs[ranks[i].index];
+            const struct promql_held *s = members.items[ranks[i].index];
+            struct promql_held **out = &outputs[ranks[i].index];
             if (*out == NULL) {
-                *out = promql_begin(t, s->labels);
+                *out = sql_new(t->scratch, 1, sizeof **out);
+                (*out)->series.labels = s->series.labels;
+                promql_held_cover(t->scratch, *out,
+                                  (struct promql_steps){s->first, s->series.count}, t->grid);
                 sql_list_add(t->scratch, &chosen, *out);
             }
-            (*out)->values[step] = s->values[step];
+            (*out)->series.values[step - s->first] = s->series.values[step - s->first];
         }
     }
+    struct sql_arena scratch = {.context = t->arena->context};
     for (uint32_t i = 0; i < chosen.count; i++) {
-        promql_emit(t, chosen.items[i]);
+        promql_emit(t, promql_held_spread(&scratch, chosen.items[i], t->grid));
+        sql_arena_reset(&scratch);
     }
+    sql_arena_deinit(&scratch);
 }
 
 void promql_run_top(struct promql_task *t)

@@ -12,12 +12,12 @@
 
 struct bucket_series {
     double bound;
-    const struct promql_series *series;
+    const struct promql_held *series;
 };
 
 struct distribution {
     struct sql_list buckets; /* of struct bucket_series */
-    const struct promql_series *native;
+    const struct promql_held *native;
 };
 
 /* A cumulative bucket of a classic histogram: 'count' observations are at most 'bound'. */
@@ -45,15 +45,16 @@ static struct distribution *put_distribution(struct estimator *e, struct bytes l
     return entry->value;
 }
 
-static void add_series(struct estimator *e, const struct promql_series *s)
+static void add_series(struct estimator *e, const struct promql_held *held)
 {
+    const struct promql_series *s = &held->series;
     struct promql_task *t = e->task;
     bool has_floats = false;
     for (size_t i = 0; i < s->count && !has_floats; i++) {
         has_floats = promql_has_float(s, i);
     }
     if (s->histograms != NULL) {
-        put_distribution(e, s->labels)->native = s;
+        put_distribution(e, s->labels)->native = held;
     }
     struct bytes text = promql_labels_get(s->labels, BOUND_LABEL);
     double bound = 0;
@@ -65,7 +66,7 @@ static void add_series(struct estimator *e, const struct promql_series *s)
             s->labels);
     } else if (has_floats) {
         struct bucket_series *b = sql_take(t->arena, sizeof *b);
-        *b = (struct bucket_series){bound, s};
+        *b = (struct bucket_series){bound, held};
         struct bytes labels = promql_labels_set(t->scratch, s->labels, BOUND_LABEL, bytes_str(""));
         sql_list_add(t->arena, &put_distribution(e, labels)->buckets, b);
     }
@@ -88,13 +89,14 @@ static size_t read_levels(struct sql_list buckets, size_t step, struct level *le
     sql_charge((size_t)buckets.count * SQL_WORK_STEP);
     for (uint32_t i = 0; i < buckets.count; i++) {
         const struct bucket_series *b = buckets.items[i];
-        if (!promql_has_float(b->series, step)) {
+        struct promql_sample sample = promql_held_at(b->series, step);
+        if (!promql_is_float(sample)) {
             continue;
         }
         if (count > 0 && levels[count - 1].bound == b->bound) {
-            levels[count - 1].count += b->series->values[step];
+            levels[count - 1].count += sample.value;
         } else {
-            levels[count++] = (struct level){b->bound, b->series->values[step]};
+            levels[count++] = (struct level){b->bound, sample.value};
         }
     }
     return count;
@@ -220,7 +222,8 @@ static void estimate(struct estimator *e, const struct distribution *d)
     }
     for (size_t step = 0; step < out->count; step++) {
         size_t count = read_levels(d->buckets, step, levels);
-        const struct metric_histogram *h = d->native != NULL ? d->native->histograms[step] : NULL;
+        const struct metric_histogram *h =
+            d->native != NULL ? promql_held_at(d->native, step).histogram : NULL;
         if (h != NULL && count > 0) {
             promql_note_metric(t, PROMQL_WARNING, e->input,
                                "vector contains a mix of classic and native histograms", e->labels);

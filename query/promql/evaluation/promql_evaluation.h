@@ -58,7 +58,7 @@ struct promql_task {
 
 /* Evaluates a scalar or a vector on the task's grid. */
 void promql_each(struct promql_task *t, const struct promql_node *n, struct promql_sink sink);
-/* Evaluates 'n' and returns all its series as a list in the task's arena. */
+/* Evaluates 'n' and returns all its series as a list of struct promql_held in the task's arena. */
 struct sql_list promql_collect(struct promql_task *t, const struct promql_node *n);
 const double *promql_scalar(struct promql_task *t, const struct promql_node *n);
 
@@ -211,9 +211,9 @@ void promql_accumulate(struct promql_task *t, struct sql_arena *keep, struct pro
 /* Adds each float of a series to the accumulator of its time. */
 void promql_accumulate_floats(enum promql_statistic statistic, struct promql_accumulator *each,
                               const struct promql_series *s);
-/* Merges more[i] into each[i] for every step. No accumulator may hold histograms. */
+/* Merges more[i] into each[i] for i < count. No accumulator may hold histograms. */
 void promql_merge_floats(const struct promql_task *t, struct promql_accumulator *each,
-                         const struct promql_accumulator *more);
+                         const struct promql_accumulator *more, size_t count);
 /* Returns the accumulator's final value, which may live in the scratch arena. 'labels' supplies the
  * metric name for warnings. */
 struct promql_sample promql_conclude(struct promql_task *t, const struct promql_accumulator *a,
@@ -241,8 +241,11 @@ void promql_run_label_join(struct promql_task *t);         /* promql_relabeling.
 void promql_run_absent(struct promql_task *t);             /* promql_relabeling.c */
 void promql_run_histogram_estimate(struct promql_task *t); /* promql_distributions.c */
 
-/* Adds the input of an aggregation to its groups, which have an accumulator for each time. */
+/* Adds the input of an aggregation to its groups, each a struct promql_strip of accumulators. */
 void promql_fold(struct promql_task *t, struct promql_map *groups);
+/* Returns the accumulators of a group for 'steps'. */
+struct promql_accumulator *promql_group_at(struct promql_task *t, struct promql_map *groups,
+                                           struct bytes labels, struct promql_steps steps);
 void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups); /* promql_slices.c */
 /* Applies the binary operator of the task's node to two samples. It must not be a set operator. */
 struct promql_sample promql_apply(struct promql_task *t, struct promql_sample left,

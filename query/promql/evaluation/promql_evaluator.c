@@ -152,10 +152,13 @@ void promql_each(struct promql_task *t, const struct promql_node *n, struct prom
         return;
     }
     struct sql_arena arena = {.context = t->arena->context};
+    struct sql_arena scratch = {.context = arena.context};
     struct sql_list list = collect_in(&arena, t, n);
     for (uint32_t i = 0; i < list.count; i++) {
-        hand_over(&h, list.items[i]);
+        hand_over(&h, promql_held_spread(&scratch, list.items[i], t->grid));
+        sql_arena_reset(&scratch);
     }
+    sql_arena_deinit(&scratch);
     sql_arena_deinit(&arena);
 }
 
@@ -163,7 +166,7 @@ const double *promql_scalar(struct promql_task *t, const struct promql_node *n)
 {
     struct sql_list list = promql_collect(t, n);
     PROMQL_ASSERT(t->arena->context, list.count == 1);
-    return ((const struct promql_series *)list.items[0])->values;
+    return promql_held_spread(t->arena, list.items[0], t->grid)->values;
 }
 
 const double *promql_quantiles(struct promql_task *t, const struct promql_node *n)
@@ -204,7 +207,7 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
         run_node(&top, root, (struct promql_sink){keep_range, &ranges});
         result.series = ranges.list;
     } else if (root->type != PROMQL_STRING) {
-        result.series = promql_collect(&top, root);
+        result.series = promql_collect(&top, root); /* each item begins with its series */
     }
     if (request->step_ms > 0) {
         result.type = PROMQL_MATRIX;

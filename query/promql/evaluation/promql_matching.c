@@ -5,10 +5,10 @@
 
 /* The series of the collected side that have the same matching labels. */
 struct group {
-    struct sql_list members;
-    /* Per step: the group has a sample or a match; for one-to-one matching and the set
+    struct sql_list members; /* struct promql_held */
+    /* A bool per step: the group has a sample or a match; for one-to-one matching and the set
      * operators. */
-    bool *is_used;
+    struct promql_strip used;
 };
 
 struct matcher {
@@ -30,11 +30,21 @@ static struct promql_entry *put_group(struct matcher *m, struct bytes labels)
     struct promql_task *t = m->task;
     struct promql_entry *entry = promql_map_put(&m->groups, key_of(t, labels));
     if (entry->value == NULL) {
-        struct group *g = sql_new(t->arena, 1, sizeof *g);
-        g->is_used = sql_new(t->arena, t->grid.count, sizeof *g->is_used);
-        entry->value = g;
+        entry->value = sql_new(t->arena, 1, sizeof(struct group));
     }
     return entry;
+}
+
+static bool *used_at(struct promql_task *t, struct group *g, struct promql_steps steps)
+{
+    return promql_strip_cover(t->arena, &g->used, sizeof(bool), steps, t->grid.count);
+}
+
+static bool is_used_at(const struct group *g, size_t step)
+{
+    struct promql_steps steps = g->used.steps;
+    return step >= steps.first && step - steps.first < steps.count &&
+           ((const bool *)g->used.items)[step - steps.first];
 }
 
 /* --- and, or, unless --- */
@@ -42,9 +52,13 @@ static struct promql_entry *put_group(struct matcher *m, struct bytes labels)
 static void mark_series(void *matcher, const struct promql_series *s)
 {
     struct matcher *m = matcher;
-    struct group *g = put_group(m, s->labels)->value;
-    for (size_t i = 0; i < s->count; i++) {
-        g->is_used[i] |= promql_has(s, i);
+    struct promql_steps steps = promql_steps_of(s);
+    if (steps.count == 0) {
+        return;
+    }
+    bool *is_used = used_at(m->task, put_group(m, s->labels)->value, steps);
+    for (size_t i = 0; i < steps.count; i++) {
+        is_used[i] |= promql_has(s, steps.first + i);
     }
     if (m->task->node->op->name[0] == 'o') {
         promql_emit(m->task, s);
@@ -59,7 +73,7 @@ static void filter_series(void *matcher, const struct promql_series *s)
     bool needs_match = t->node->op->name[0] == 'a';
     struct promql_series *out = promql_begin(t, s->labels);
     for (size_t i = 0; i < s->count; i++) {
-        if ((g != NULL && g->is_used[i]) == needs_match) {
+        if ((g != NULL && is_used_at(g, i)) == needs_match) {
             promql_set(t->scratch, out, i, promql_at(s, i));
         }
     }
@@ -82,19 +96,22 @@ static void collect_side(struct matcher *m, const struct promql_node *side)
     struct sql_list all = promql_collect(t, side);
     m->ambiguous = sql_new(t->arena, t->grid.count, sizeof(void *));
     for (uint32_t k = 0; k < all.count; k++) {
-        struct promql_series *s = all.items[k];
+        struct promql_held *held = all.items[k];
+        const struct promql_series *s = &held->series;
         const struct promql_entry *entry = put_group(m, s->labels);
         struct group *g = entry->value;
-        sql_list_add(t->arena, &g->members, s);
+        sql_list_add(t->arena, &g->members, held);
+        bool *is_used = used_at(t, g, (struct promql_steps){held->first, s->count});
+        const struct promql_entry **ambiguous = m->ambiguous + held->first;
         for (size_t i = 0; i < s->count; i++) {
-            m->ambiguous[i] = g->is_used[i] && promql_has(s, i) ? entry : m->ambiguous[i];
-            g->is_used[i] |= promql_has(s, i);
+            ambiguous[i] = is_used[i] && promql_has(s, i) ? entry : ambiguous[i];
+            is_used[i] |= promql_has(s, i);
         }
         sql_arena_reset(t->scratch);
     }
     for (uint32_t k = 0; k < m->groups.entries.count; k++) {
         struct group *g = promql_map_at(&m->groups, k)->value;
-        memset(g->is_used, 0, t->grid.count * sizeof *g->is_used);
+        memset(g->used.items, 0, g->used.steps.count * sizeof(bool));
     }
 }
 
@@ -104,9 +121,9 @@ static _Noreturn void refuse_ambiguous(const struct matcher *m, size_t step)
     const struct group *g = m->ambiguous[step]->value;
     struct bytes both[2] = {0};
     for (uint32_t i = 0, count = 0; i < g->members.count && count < 2; i++) {
-        const struct promql_series *s = g->members.items[i];
-        if (promql_has(s, step)) {
-            both[count++] = s->labels;
+        const struct promql_held *s = g->members.items[i];
+        if (!metric_value_is_stale(promql_held_at(s, step).value)) {
+            both[count++] = s->series.labels;
         }
     }
     bool is_reversed = promql_labels_compare(both[0], both[1]) > 0;
@@ -136,22 +153,26 @@ static struct bytes result_labels(struct promql_task *t, struct bytes many, stru
     return many;
 }
 
-static void join_pair(struct promql_task *t, struct group *g, const struct promql_series *many,
-                      const struct promql_series *one)
+static void join_pair(struct promql_task *t, struct group *g, const struct promql_series *all,
+                      const struct promql_held *held)
 {
+    const struct promql_series *one = &held->series;
+    const struct promql_series part = promql_series_part(all, held->first, one->count);
+    const struct promql_series *many = &part;
+    bool *is_used = used_at(t, g, (struct promql_steps){held->first, one->count});
     int side = t->node->many_side;
     struct promql_series *out = promql_begin(t, result_labels(t, many->labels, one->labels));
-    for (size_t i = 0; i < out->count; i++) {
+    for (size_t i = 0; i < one->count; i++) {
         if (!promql_has(many, i) || !promql_has(one, i)) {
             continue;
         }
-        if (side == 0 && g->is_used[i]) {
+        if (side == 0 && is_used[i]) {
             promql_fail(t->arena->context, SQLSTATE_CARDINALITY_VIOLATION,
                         "multiple matches for labels: many-to-one matching must be explicit "
                         "(group_left/group_right)");
         }
-        g->is_used[i] = true;
-        promql_set(t->scratch, out, i,
+        is_used[i] = true;
+        promql_set(t->scratch, out, held->first + i,
                    side > 0 ? promql_apply(t, promql_at(one, i), promql_at(many, i))
                             : promql_apply(t, promql_at(many, i), promql_at(one, i)));
     }

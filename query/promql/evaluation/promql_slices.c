@@ -128,11 +128,9 @@ static void merge_slice(struct promql_task *t, struct promql_map *groups, const 
 {
     for (uint32_t i = 0; i < s->groups.entries.count; i++) {
         const struct promql_entry *from = promql_map_at(&s->groups, i);
-        struct promql_entry *to = promql_map_put(groups, from->key);
-        if (to->value == NULL) {
-            to->value = sql_new(t->arena, t->grid.count, sizeof(struct promql_accumulator));
-        }
-        promql_merge_floats(t, to->value, from->value);
+        const struct promql_strip *more = from->value;
+        promql_merge_floats(t, promql_group_at(t, groups, from->key, more->steps), more->items,
+                            more->steps.count);
     }
     for (enum promql_level level = 0; level < PROMQL_LEVEL_COUNT; level++) {
         const struct promql_map *notes = &s->evaluator.notes[level];

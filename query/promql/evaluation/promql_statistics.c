@@ -130,10 +130,10 @@ static void merge_floats(enum promql_statistic statistic, struct promql_accumula
 }
 
 void promql_merge_floats(const struct promql_task *t, struct promql_accumulator *each,
-                         const struct promql_accumulator *more)
+                         const struct promql_accumulator *more, size_t count)
 {
-    sql_charge(t->grid.count * SQL_WORK_STEP);
-    for (size_t i = 0; i < t->grid.count; i++) {
+    sql_charge(count * SQL_WORK_STEP);
+    for (size_t i = 0; i < count; i++) {
         if (more[i].count != 0) {
             merge_floats(statistic_of(t), &each[i], &more[i]);
         }

@@ -233,9 +233,7 @@ void promql_history_finish(struct promql_history *h, struct sql_arena *scratch,
             promql_span_of(rows->times[i], promql_at(rows, i), h->summary);
     }
     promql_spans_merge(scratch, &h->spans, middle, h->summary);
-    *rows = (struct promql_series){rows->labels, rows->count - count, rows->times + count,
-                                   rows->values + count,
-                                   rows->histograms != NULL ? rows->histograms + count : NULL};
+    *rows = promql_series_part(rows, count, rows->count - count);
 }
 
 void promql_history_release(struct promql_history *h)

@@ -176,6 +176,36 @@ TEST(promql_api, a_query_stops_at_the_memory_limit_and_gives_all_back)
     promql_fixture_close(&f);
 }
 
+TEST(promql_api, memory_follows_the_steps_in_which_a_series_lives)
+{
+    static const char *const queries[][2] = {
+        {"count(sum by (pod) (mem))", "2"},
+        {"sum(mem * on (pod) group_left mem)", "18"},
+        {"sum(mem + mem)", "12"},
+        {"count(mem and mem or mem)", "2"},
+        {"sum(topk(1, mem))", "3"},
+        {"quantile(0.5, mem)", "3"},
+        {"count(histogram_quantile(0.5, mem))", "2"},
+    };
+    struct promql_fixture f;
+    promql_fixture_open(&f);
+    EXPECT_RUN(f.client,
+               "INSERT INTO samples (time, value, __name__, labels) SELECT to_timestamp(i * 7 % "
+               "500 * 300), 3, "
+               "'mem', '{\"le\":\"1\",\"pod\":\"' || i || '\"}' FROM generate_series(0, 999) i",
+               "INSERT 0 1000");
+    atomic_store(&f.session.node.pool.limit, 4 * LIMIT_MIB); /* series times steps take 8 MB */
+    for (size_t i = 0; i < SQL_COUNT(queries); i++) {
+        char text[256];
+        (void)snprintf(text, sizeof text,
+                       "SELECT count(*) FROM promql('%s', to_timestamp(0), to_timestamp(150000), "
+                       "'150 s') WHERE value = %s",
+                       queries[i][0], queries[i][1]);
+        EXPECT_RUN(f.client, text, "1000");
+    }
+    promql_fixture_close(&f);
+}
+
 TEST(promql_api, a_table_of_another_kind_is_named)
 {
     struct promql_fixture f;

@@ -41,14 +41,10 @@ bool promql_series_times_rise(const struct promql_series *s)
     return true;
 }
 
-bool promql_series_is_empty(const struct promql_series *s)
+struct promql_series promql_series_part(const struct promql_series *s, size_t first, size_t count)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        if (promql_has(s, i)) {
-            return false;
-        }
-    }
-    return true;
+    return (struct promql_series){s->labels, count, s->times + first, s->values + first,
+                                  s->histograms != NULL ? s->histograms + first : NULL};
 }
 
 struct promql_series promql_series_compact(struct sql_arena *a, const struct promql_series *s)
@@ -71,23 +67,23 @@ struct promql_series promql_series_compact(struct sql_arena *a, const struct pro
     return *out;
 }
 
-static bool copy_samples(struct sql_arena *a, struct promql_series *to,
+static bool copy_samples(struct sql_arena *a, struct promql_series *to, size_t at,
                          const struct promql_series *from)
 {
-    PROMQL_ASSERT(a->context, to->count == from->count);
+    PROMQL_ASSERT(a->context, at + from->count <= to->count);
     sql_charge(from->count * SQL_WORK_STEP);
     for (size_t i = 0; i < from->count; i++) {
         if (!promql_has(from, i)) {
             continue;
         }
-        if (promql_has(to, i)) {
+        if (promql_has(to, at + i)) {
             return false;
         }
         struct promql_sample sample = promql_at(from, i);
         if (sample.histogram != NULL) {
             sample.histogram = promql_histogram_copy(a, sample.histogram);
         }
-        promql_set(a, to, i, sample);
+        promql_set(a, to, at + i, sample);
     }
     return true;
 }
@@ -97,21 +93,25 @@ struct promql_series *promql_series_copy(struct sql_arena *a, const struct promq
     struct bytes times = promql_copy(a, bytes_of(s->times, s->count * sizeof *s->times));
     struct promql_grid grid = {(const void *)times.data, s->count};
     struct promql_series *copy = promql_series_new(a, promql_copy(a, s->labels), grid);
-    (void)copy_samples(a, copy, s);
+    (void)copy_samples(a, copy, 0, s);
     return copy;
 }
 
 bool promql_series_merge(struct promql_map *vector, const struct promql_series *s)
 {
-    if (promql_series_is_empty(s)) {
+    struct promql_steps steps = promql_steps_of(s);
+    if (steps.count == 0) {
         return true;
     }
     struct promql_entry *entry = promql_map_put(vector, s->labels);
     if (entry->value == NULL) {
-        entry->value =
-            promql_series_new(vector->arena, entry->key, (struct promql_grid){s->times, s->count});
+        entry->value = sql_new(vector->arena, 1, sizeof(struct promql_held));
     }
-    return copy_samples(vector->arena, entry->value, s);
+    struct promql_held *held = entry->value;
+    const struct promql_series part = promql_series_part(s, steps.first, steps.count);
+    held->series.labels = entry->key;
+    promql_held_cover(vector->arena, held, steps, (struct promql_grid){s->times, s->count});
+    return copy_samples(vector->arena, &held->series, steps.first - held->first, &part);
 }
 
 static int compare_series(const void *a, const void *b)

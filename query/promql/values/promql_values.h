@@ -173,15 +173,62 @@ struct promql_grid promql_grid_make(struct sql_arena *a, int64_t start_ms, int64
 struct promql_series *promql_series_new(struct sql_arena *a, struct bytes labels,
                                         struct promql_grid grid);
 bool promql_series_times_rise(const struct promql_series *s);
-bool promql_series_is_empty(const struct promql_series *s);
+/* Returns some steps of 's', which it borrows. */
+struct promql_series promql_series_part(const struct promql_series *s, size_t first, size_t count);
 /* Returns 's' without its missing samples. The result borrows from 's'. */
 struct promql_series promql_series_compact(struct sql_arena *a, const struct promql_series *s);
 /* Returns a deep copy. */
 struct promql_series *promql_series_copy(struct sql_arena *a, const struct promql_series *s);
-/* Copies a non-empty series into 'vector', a map keyed by labels, merging it with any series that
+/* Copies a non-empty series into 'vector', a map from labels to struct promql_held, merging it with any series that
  * has equal labels. Returns false if both have a sample at the same step. */
 bool promql_series_merge(struct promql_map *vector, const struct promql_series *s);
 void promql_series_sort(struct sql_list series); /* by labels */
+
+/* --- promql_held.c: memory for the steps in which a series lives, not for the whole grid --- */
+
+/* Consecutive steps of a grid. */
+struct promql_steps {
+    size_t first;
+    size_t count;
+};
+
+/* The steps from the first to the last sample of a series on a grid. */
+struct promql_steps promql_steps_of(const struct promql_series *s);
+
+/* An item for each of some steps. Zero-initialize it. */
+struct promql_strip {
+    struct promql_steps steps;
+    void *items;
+};
+
+/* Adds zeroed items until the strip includes 'steps', and returns the item of the first of them. */
+void *promql_strip_cover(struct sql_arena *a, struct promql_strip *s, size_t item_size,
+                         struct promql_steps steps, size_t step_count);
+
+/* A series whose samples begin at step 'first' of a grid. */
+struct promql_held {
+    struct promql_series series;
+    size_t first;
+};
+
+static inline struct promql_sample promql_held_at(const struct promql_held *h, size_t step)
+{
+    return step >= h->first && step - h->first < h->series.count
+               ? promql_at(&h->series, step - h->first)
+               : PROMQL_NONE;
+}
+
+static inline bool promql_is_float(struct promql_sample s)
+{
+    return s.histogram == NULL && !metric_value_is_stale(s.value);
+}
+
+/* Adds missing samples until the series includes 'steps'. */
+void promql_held_cover(struct sql_arena *a, struct promql_held *h, struct promql_steps steps,
+                       struct promql_grid grid);
+/* Returns the series on the whole grid. It borrows from 'h'. */
+const struct promql_series *promql_held_spread(struct sql_arena *a, const struct promql_held *h,
+                                               struct promql_grid grid);
 
 /* --- promql_histograms.c. A histogram in an arena is immutable, and must not be released. --- */
 
