@@ -39,8 +39,8 @@ TARGETS = {
 }
 
 
-def fleet_flags(values):
-    return [f"--hosts={HOSTS}", f"--duration={values // FIGURES // HOSTS * STEP}s"]
+def fleet_flags(values, hosts=HOSTS):
+    return [f"--hosts={hosts}", f"--duration={values // FIGURES // hosts * STEP}s"]
 
 
 def send_request(connection: http.client.HTTPConnection, path: str, body: bytes,
@@ -72,11 +72,12 @@ class Lines:
 
     header_size = 0  # in the file, before each request
 
-    def __init__(self, programs, folder, values):
+    def __init__(self, programs, folder, values, hosts=HOSTS):
         self.path = os.path.join(folder, f"fleet-{values}.lines")
         self.values = values
         self.offsets = [0]
-        command = [os.path.join(programs, "tidemark"), "bench", "--lines", *fleet_flags(values)]
+        command = [os.path.join(programs, "tidemark"), "bench", "--lines",
+                   *fleet_flags(values, hosts)]
         with open(self.path, "wb") as file:
             subprocess.run(command, stdout=file, check=True, timeout=LOAD_SECONDS)
         at = 0

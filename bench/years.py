@@ -12,6 +12,7 @@ from nodes import Failure
 from peers import memory_of
 from report import Report, chosen, run, value_of
 from series import progress
+from years_history import measure_keep
 from years_node import Bench, Node, Refused, cpu_ms, cpu_ms_in_turns, expect, request, started
 from years_parts import measure_parts, measure_space, measure_trickle
 from years_series import measure_crowd, measure_pods
@@ -113,7 +114,7 @@ def measure_tables(b: Bench) -> None:
 
 LOADS = {"pods": measure_pods, "crowd": measure_crowd, "parts": measure_parts,
          "space": measure_space, "trickle": measure_trickle, "keys": measure_keys,
-         "columns": measure_columns, "tables": measure_tables}
+         "columns": measure_columns, "tables": measure_tables, "history": measure_keep}
 
 
 def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None:

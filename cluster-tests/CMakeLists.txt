@@ -110,7 +110,7 @@ cluster_python_test(influxql influx/influxql.py SKIP_TEXT LABELS nightly TIMEOUT
 cluster_python_test(history_panels influx/history_panels.py)
 
 # Prometheus and OpenTelemetry
-foreach(name protocols sources promql)
+foreach(name protocols sources promql history)
     cluster_python_test(metrics.${name} metrics/test_${name}.py)
 endforeach()
 tidemark_threaded(cluster.metrics.promql tidemarkd tidemark)

@@ -292,7 +292,23 @@ class Protocols(Case):
         self.assertTrue(done.stdout, done.stderr)
         return done.returncode, json.loads(done.stdout)["samples"], done.stderr
 
-    def test_the_guide_keeps_history_and_a_later_copy_reports_its_losses(self):
+    def test_the_guide_keeps_the_history_of_a_later_copy(self):
+        start = now_ms() - 100 * 24 * HOUR_MS
+        self.write(Series(UP, [(start + i * HOUR_MS // 10, i) for i in range(30)]))
+        guide = (ROOT / "docs/prometheus.md").read_text()
+        self.sql("CREATE DATABASE metrics")
+        self.sql(re.search(r"ALTER DATABASE metrics KEEP[^;]*", guide)[0])
+        self.assertEqual(self.copy("metrics", start), (0, 30, ""))
+        self.nodes.psql("SELECT drop_chunks('samples', interval '90 days')", self.node, "metrics")
+        self.assertEqual(self.nodes.psql("SELECT value FROM promql('count_over_time(up[1y])')",
+                                         self.node, "metrics"), "30")
+        field = messages.field
+        query = field(2, now_ms()) + field(3, field(2, "__name__") + field(3, "up"))
+        response = messages.post(self.address, "/prometheus/metrics/api/v1/read",
+                                 messages.snappy(field(1, query)), self.login)
+        self.assertIn("expired samples", response.headers["X-Tidemark-Warning"])
+
+    def test_a_view_keeps_history_and_a_later_copy_reports_its_losses(self):
         def sql(text):
             return self.nodes.psql(text, self.node, "guide")
 
@@ -301,11 +317,12 @@ class Protocols(Case):
         self.write(Series(UP, samples), Series(UP | {"__name__": "late"}, samples))
         counted = "SELECT sum(count) FROM samples_1h"
         guide = (ROOT / "docs/prometheus.md").read_text()
-        self.assertLess(guide.index("tidemark prometheus copy"), guide.index("SET RETENTIONS"))
         self.assertEqual(self.copy("guide", start, "--metrics=up"), (0, 30, ""))
         statements = re.findall(r"^((?:SELECT|ALTER|CREATE MAT)[^;]*;)", guide, re.MULTILINE)
-        self.assertEqual(len(statements), 4)
-        sql("\n".join(statements))
+        self.assertEqual(len(statements), 1)
+        sql(statements[0] + """CREATE MATERIALIZED VIEW samples_1h RETENTIONS 5y AS
+            SELECT time_bucket('1 hour', time), __name__, count(value), last(value, time)
+            FROM samples GROUP BY 1, 2; ALTER TABLE samples SET RETENTIONS = 90d""")
         sql("REFRESH MATERIALIZED VIEW samples_1h")
         self.nodes.wait("expiry", lambda: sql("CHECKPOINT; SELECT count(*) FROM samples") == "0")
         self.assertEqual(sql(counted), "30")

@@ -49,9 +49,9 @@ void http_language_answer(struct http_request *r, const struct sql_language_call
     if (call->content_encoding != NULL) {
         http_request_put_header(r, "Content-Encoding", call->content_encoding);
     }
-if (call->warning != NULL) {
-http_request_put_header(r, "X-Tidemark-Warning", call->warning);
-}
+    if (call->warning != NULL) {
+        http_request_put_header(r, "X-Tidemark-Warning", call->warning);
+    }
     http_request_put_header(r, "X-Content-Type-Options", "nosniff");
     http_request_put_advice(r, status);
     http_request_answer(r, status, call->body.size > 0 ? call->content_type : NULL,

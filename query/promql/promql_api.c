@@ -246,7 +246,8 @@ static bool run_deletes(struct deletion *d, struct sql_error *error)
 static void confirm_deletion(const struct deletion *d)
 {
     bool leaves_buckets = d->plan.leaves_buckets && d->plan.statements.count > 0;
-    if (!leaves_buckets && !write_losses_any(&d->losses)) {
+    bool leaves_history = d->plan.leaves_history && d->plan.statements.count > 0;
+    if (!leaves_buckets && !leaves_history && !write_losses_any(&d->losses)) {
         d->exchange.call->status = NO_CONTENT;
         return;
     }
@@ -255,9 +256,15 @@ static void confirm_deletion(const struct deletion *d)
     json_put_str(&j, "status", "success");
     json_key(&j, "warnings");
     json_begin_array(&j);
-    json_str(&j, leaves_buckets ? "the samples are deleted, but materialized views keep their "
-                                  "frozen buckets: run DELETE on each view in SQL"
-                                : "old buckets of a materialized view are affected");
+    if (leaves_history) {
+        json_str(&j, "the samples are deleted, but their history stays: leave out start and end to "
+                     "delete the series with its history");
+    }
+    if (leaves_buckets || !leaves_history) {
+        json_str(&j, leaves_buckets ? "the samples are deleted, but materialized views keep their "
+                                      "frozen buckets: run DELETE on each view in SQL"
+                                    : "old buckets of a materialized view are affected");
+    }
     json_end(&j);
     json_end(&j);
     json_finish(&j);

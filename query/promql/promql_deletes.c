@@ -12,6 +12,7 @@
 #include "sql/core/sql_strings.h"
 #include "sql/parser/sql_print.h"
 #include "sql/statements/label_counts.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/view.h"
 
 enum {
@@ -146,6 +147,8 @@ void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
         promql_refuse_parameter(x, "a time that is not before the start");
     }
     x->parameter = NULL;
+    bool has_times =
+        p->period.from_ms > -PROMQL_LIMIT_TIME_MS || p->period.to_ms < PROMQL_LIMIT_TIME_MS;
     (void)sql_need_rights(c, ACCESS_DELETE, c->settings->database, METRIC_SAMPLES_TABLE);
     promql_check(c);
     for (enum promql_table table = 0; table < PROMQL_TABLE_COUNT; table++) {
@@ -154,6 +157,8 @@ void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
             promql_leave(c);
         }
         out->leaves_buckets |= t != NULL && promql_has_own_frozen(c, t, p->period);
+        out->leaves_history |=
+            t != NULL && has_times && table_has_history(t) && promql_has_frozen(c, t, p->period);
     }
     for (uint32_t i = 0; i < selectors.count; i++) {
         plan_selector(p, *(const struct sql_list *)selectors.items[i]);

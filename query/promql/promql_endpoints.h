@@ -54,6 +54,7 @@ struct promql_deletes {
     struct sql_arena *arena; /* holds the statements; it outlives the statement that plans them */
     struct sql_list statements; /* texts of SQL */
     bool leaves_buckets;        /* a materialized view may have frozen buckets in the period */
+    bool leaves_history;        /* the history of KEEP has times of a bounded period */
 };
 
 /* Checks the parameters and the rights of delete_series, and changes nothing. */

@@ -18,7 +18,7 @@ struct exchange {
     struct buf *response;
     struct metric_options options;
     struct sql_execution *execution;
-bool reaches_history;
+    bool reaches_history;
 };
 
 static void check_size(const struct exchange *x)
@@ -111,10 +111,11 @@ static void run(struct sql_execution *execution, void *argument)
         if (q.from_ms <= q.to_ms) {
             promql_read(&reading);
         }
-for (enum promql_table table = 0; reading.stored.count > 0 && table < PROMQL_TABLE_COUNT; table++) {
-const struct table *t = promql_find_samples(a->context, table);
-x->reaches_history |= t != NULL && promql_has_frozen(a->context, t, reading.period);
-}
+        for (enum promql_table table = 0; reading.stored.count > 0 && table < PROMQL_TABLE_COUNT;
+             table++) {
+            const struct table *t = promql_find_samples(a->context, table);
+            x->reaches_history |= t != NULL && promql_has_frozen(a->context, t, reading.period);
+        }
         wire_end(x->response, mark);
         check_size(x);
     }
@@ -151,9 +152,10 @@ static void answer(struct sql_language_call *call, struct bytes request)
     call->body = block;
     call->content_type = "application/x-protobuf";
     call->content_encoding = "snappy";
-if (x.reaches_history) {
-call->warning = "the period has expired samples, whose history remote read does not return; query it with PromQL";
-}
+    if (x.reaches_history) {
+        call->warning = "the period has expired samples, whose history remote read does not "
+                        "return; query it with PromQL";
+    }
 }
 
 static void respond(struct sql_language_call *call)

@@ -2,6 +2,7 @@
 /* Reads the samples of selectors and subqueries, and slides a window over each series. */
 #include "base/text/calendar.h"
 #include "promql/evaluation/promql_evaluation.h"
+#include "sql/core/sql_strings.h"
 
 struct slider {
     struct promql_task *task;
@@ -11,6 +12,7 @@ struct slider {
     const double *parameters; /* the function's scalar argument at each step; may be NULL */
     bool gives_times;
     struct promql_history history;
+    bool has_seen_histograms;
     bool has_seen_only_ends; /* the function has got the ends of spans for their samples */
 };
 
@@ -53,28 +55,44 @@ static bool takes_spans(const struct slider *s, bool has_histograms)
     return s->node->type == PROMQL_VECTOR || (f != NULL && promql_takes_spans(f, has_histograms));
 }
 
+static void warn_of_resolution(const struct slider *s, const char *name)
+{
+    struct sql_arena *a = s->task->arena;
+    const char *text = NULL;
+    bool is_estimated = false;
+    for (uint32_t i = 0; i < s->history.sources.count; i++) {
+        const struct promql_source *source = s->history.sources.items[i];
+        if (source->is_used) {
+            const char *own = promql_describe_view(a, source->view);
+            text = text != NULL ? sql_printf(a, "%s; later %s", text, own) : own;
+            is_estimated |= source->is_estimated && !s->has_seen_only_ends;
+        }
+        if (source->is_incomplete) {
+            promql_note(
+                s->task, PROMQL_WARNING, s->node,
+                "expired samples are missing: some buckets were stored without last(value, time)");
+        }
+    }
+    if (is_estimated) {
+        text = sql_printf(a, "%s; %s is an estimate, because %s", text, name,
+                          s->history.summary == PROMQL_DROPS
+                              ? "a bucket shows at most one reset unless KEEP has computed it"
+                              : "some buckets lack its aggregate or had a NaN");
+    }
+    if (text != NULL) {
+        promql_note(s->task, PROMQL_WARNING, s->node, "%s", text);
+    }
+}
+
 static void warn_of_history(const struct slider *s)
 {
     struct promql_task *t = s->task;
     const char *name = t->node->function != NULL ? t->node->function->name : "a range selector";
-    for (uint32_t i = 0; i < s->history.sources.count; i++) {
-        const struct promql_source *source = s->history.sources.items[i];
-        if (source->is_used) {
-            promql_note(t, PROMQL_WARNING, s->node, "%s",
-                        promql_describe_view(t->arena, source->view));
-        }
-        if (source->is_incomplete) {
-            promql_note(
-                t, PROMQL_WARNING, s->node,
-                "expired samples are missing: some buckets were stored without last(value, time)");
-        }
-        if (source->is_estimated && !s->has_seen_only_ends) {
-            promql_note(t, PROMQL_WARNING, s->node, "%s is an estimate for expired times: %s", name,
-                        s->history.summary == PROMQL_DROPS
-                            ? "these buckets show at most one reset each; KEEP stores all resets"
-                            : "some buckets lack its aggregate or had a NaN, so their first and "
-                              "last samples stand in");
-        }
+    warn_of_resolution(s, name);
+    if (s->has_seen_histograms && s->history.views.lacks_histograms) {
+        promql_note(t, PROMQL_WARNING, s->node,
+                    "native histograms may be missing for expired times, because the table "
+                    "\"histograms\" has no KEEP");
     }
     if (s->has_seen_only_ends) {
         promql_note(t, PROMQL_WARNING, s->node,
@@ -99,6 +117,7 @@ static void take_samples(void *slider, const struct promql_series *given)
     struct promql_series samples = *given;
     sql_charge(samples.count * SQL_WORK_STEP);
     struct promql_history *h = &s->history;
+    s->has_seen_histograms |= h->has_histograms;
     if (h->spans.count > 0 && !takes_spans(s, h->has_histograms)) {
         samples =
             promql_spans_expand(s->task->scratch, &h->spans, given, h->summary == PROMQL_DROPS);
@@ -159,6 +178,7 @@ static struct promql_period begin_history(struct slider *s, struct promql_period
         (struct promql_history){t->arena, views, period, .only_stored = !takes_spans(s, false)};
     if (s->node->type == PROMQL_MATRIX && t->node->function != NULL) {
         s->history.summary = promql_summary_for(t->node->function);
+        s->history.interpolates = t->node->function->over == promql_over_change;
     }
     for (uint32_t i = 0; i < views.warnings.count; i++) {
         promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);

@@ -114,10 +114,11 @@ static struct rollup_measure of_value(const struct promql_bucket_reader *r, enum
                                    VALUE_DOUBLE, offer->column_id, 0};
 }
 
+/* NULL names the time. */
 static struct rollup_measure of_column(const struct table *t, const char *name,
                                        enum measure_function f)
 {
-    size_t place = table_find_column(t, bytes_str(name), 0);
+    size_t place = name != NULL ? table_find_column(t, bytes_str(name), 0) : 0;
     return (struct rollup_measure){f, false, t->columns[place].type, t->columns[place].id, 0};
 }
 
@@ -138,12 +139,10 @@ static struct rollup_stored *open_words(struct promql_bucket_reader *r, const st
     struct word_list l = {&view->declared.rollup, .count = 1}; /* the first word counts the rows */
     size_t summary = r->measure != MEASURE_COUNT ? want(&l, of_value(r, r->measure), WORD_TIME) : 0;
     r->columns[ITEM_SUMMARY] = summary;
-    r->columns[ITEM_COUNT] =
-        r->measure == r->counter && summary != 0 ? summary : want(&l, of_value(r, r->counter), 1);
+    /* The first word of a summary counts its values. */
+    r->columns[ITEM_COUNT] = summary != 0 ? summary : want(&l, of_value(r, r->counter), 1);
     r->columns[ITEM_LAST_ROW] =
-        r->measure == MEASURE_COUNT
-            ? want(&l, of_column(t, t->columns[0].name, MEASURE_MAX), WORD_TIME)
-            : 0;
+        r->measure == MEASURE_COUNT ? want(&l, of_column(t, NULL, MEASURE_MAX), WORD_TIME) : 0;
     want_end(r, &l, ITEM_FIRST, MEASURE_FIRST);
     want_end(r, &l, ITEM_LAST, MEASURE_LAST);
     return rollup_stored_open_words(r->snapshot, view, l.words, l.count);

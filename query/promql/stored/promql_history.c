@@ -63,7 +63,7 @@ static void estimate_first(const struct pass *p, struct promql_frozen *b)
         s->first = before->last;
     }
     s->first_ms = first_ms;
-    if (summary == PROMQL_DROPS && s->last.value > s->first.value) {
+    if (summary == PROMQL_DROPS ? s->last.value > s->first.value : p->history->interpolates) {
         s->first.value += (s->last.value - s->first.value) * (double)(first_ms - before->last_ms) /
                           (double)(s->last_ms - before->last_ms);
     }
@@ -82,7 +82,7 @@ static bool estimate_summary(enum promql_summary summary, struct promql_frozen *
     if (summary == PROMQL_DROPS) {
         double peak = has_extreme ? fmax(s->summary, s->first.value) : s->first.value;
         s->summary = peak > s->last.value ? peak : 0;
-        return s->summary != 0;
+        return s->count > 2; /* a reset can also pass unseen */
     }
     if (!has_extreme) {
         s->summary = promql_summary_add(summary, s->first.value, s->last.value) *

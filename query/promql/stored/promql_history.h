@@ -27,6 +27,7 @@ struct promql_views {
      * a view with a WHERE clause is followed by another, which covers the series that it lacks. */
     struct sql_list chosen[PROMQL_TABLE_COUNT];
     int64_t width_ms;         /* the greatest bucket width; 0 if no view is chosen */
+    bool lacks_histograms;    /* a view has the floats, and none would have expired histograms */
     struct sql_list warnings; /* messages about expired data that the result may lack */
 };
 
@@ -141,6 +142,7 @@ struct promql_history {
     struct promql_period period;
     enum promql_summary summary;
     bool only_stored;   /* a span's ends must be real samples */
+    bool interpolates;  /* a first sample that the view lacks lies between its neighbors */
     bool only_presence; /* one span of a series is enough */
     /* Results: */
     struct promql_spans spans; /* of the series that was read last */

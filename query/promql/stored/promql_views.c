@@ -347,6 +347,8 @@ struct promql_views promql_find_views(struct sql_arena *a, struct promql_period 
         if (t != NULL && promql_has_frozen(a->context, t, period)) {
             find_views(a, table, t, period, &out);
         }
+        out.lacks_histograms =
+            table == PROMQL_HISTOGRAMS && t != NULL && out.width_ms > 0 && !table_has_history(t);
     }
     return out;
 }

@@ -40,7 +40,7 @@ struct sql_language_call {
     int status;                   /* starts as 200; one of rpc/http_status.h */
     const char *content_type;     /* starts as "application/json" */
     const char *content_encoding; /* may stay NULL */
-    const char *warning; /* for a header, if the body has no place for it; may stay NULL */
+    const char *warning;          /* for a header, if the body has no place for it; may stay NULL */
     struct buf body;
     /* If its code is set, the node's standard error response replaces the fields above. */
     struct err failure;
