@@ -93,6 +93,7 @@ void transaction_put_change(struct buf *body, const struct series_change *change
     wire_put_fixed64(body, PB_SERIES_CHANGE_LAST, (uint64_t)change->last);
     wire_put_bytes(body, PB_SERIES_CHANGE_LASTS, change->lasts);
     wire_put_uint(body, PB_SERIES_CHANGE_ROW_COUNT, change->row_count);
+    wire_put_bytes(body, PB_SERIES_CHANGE_IDS, change->ids);
 }
 
 void transaction_put_key(struct buf *body, struct bytes key)
@@ -143,9 +144,11 @@ enum err_code transaction_read_change(struct bytes body, struct series_change *o
         wire_to_count(PB_SERIES_CHANGE_VALUES, &value_count),
         wire_to_uint(PB_SERIES_CHANGE_ROW_COUNT, &out->row_count),
         wire_to_bytes(PB_SERIES_CHANGE_LASTS, &out->lasts),
+        wire_to_bytes(PB_SERIES_CHANGE_IDS, &out->ids),
     };
     if (!WIRE_READ_STRICT(body, fields) || out->first > out->last ||
-        (out->all_series && out->key_count > 0) || !has_valid_lasts(out)) {
+        (out->all_series && out->key_count > 0) || !has_valid_lasts(out) ||
+        (out->ids.size > 0 && (out->all_series || out->key_count + value_count > 0))) {
         return err_set(e, ERR_INVALID, "a delete or tag change of the transaction is malformed");
     }
     return ERR_OK;

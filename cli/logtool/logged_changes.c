@@ -283,10 +283,11 @@ static void visit_series(struct visit *v, const struct step *step)
     struct bytes key = {0};
     begin_step(v, change.database, change.table);
     put_new_tags(&v->new_values, step->body);
+    const char *unlisted = change.all_series ? "*" : change.ids.size > 0 ? "(ended)" : "";
     for (size_t i = 0;
-         !v->stopped && (change.all_series ? i == 0 : transaction_next_key(&keys, &key)); i++) {
+         !v->stopped && (unlisted[0] != 0 ? i == 0 : transaction_next_key(&keys, &key)); i++) {
         put_key(&v->series, key);
-        buf_put(&v->series, "*", change.all_series ? 1 : 0);
+        buf_put(&v->series, unlisted, strlen(unlisted));
         buf_reset(&v->time);
         if (step->kind == STEP_DELETE) {
             buf_printf(&v->time, "%" PRId64 "..%" PRId64, change.first,

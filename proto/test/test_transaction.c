@@ -346,3 +346,27 @@ TEST(transaction, a_recall_is_the_last_known_kind_and_changes_no_rows)
     EXPECT(transaction_next_step(&c, &step, NULL) == ERR_INVALID);
     buf_deinit(&steps);
 }
+
+TEST(transaction, ids_stand_in_place_of_keys_values_and_all_series)
+{
+    struct series_change given = {.ids = bytes_str("ids")};
+    struct series_change change;
+    struct buf body = {0};
+    transaction_put_change(&body, &given);
+    size_t size = body.size;
+    REQUIRE_OK(transaction_read_change(buf_bytes(&body), &change, NULL));
+    EXPECT(bytes_equal(change.ids, given.ids));
+
+    transaction_put_key(&body, bytes_str("key"));
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+
+    body.size = size;
+    transaction_put_tag(&body, "tag", NULL);
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+
+    buf_reset(&body);
+    given.all_series = true;
+    transaction_put_change(&body, &given);
+    EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
+    buf_deinit(&body);
+}

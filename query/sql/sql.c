@@ -7,6 +7,7 @@
 #include "sql/binder/binder.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/executor.h"
+#include "sql/executor/scan/target_windows.h"
 #include "sql/planner/joins/sql_statistics.h"
 #include "sql/planner/sql_optimizer.h"
 #include "sql/planner/sql_origins.h"
@@ -396,6 +397,11 @@ bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
         *out = (struct sql_batch){0, cursor->vectors};
     }
     return job.found;
+}
+
+void sql_cursor_set_target(struct sql_cursor *cursor, struct sql_target_windows *t)
+{
+    cursor->run.target = t;
 }
 
 void sql_cursor_supply(struct sql_cursor *cursor, struct sql_batch rows)

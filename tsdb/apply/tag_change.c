@@ -9,6 +9,9 @@
 #include "tsdb/apply/waking.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/changes/change_capture.h"
+#include "tsdb/changes/change_log.h"
+#include "tsdb/ended/ended_retag.h"
+#include "tsdb/ended/id_selection.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -194,13 +197,21 @@ static void put_retag(const struct change *c, uint64_t index, struct buf *out)
     }
     buf_put_varint(out, index);
     buf_put_blob(out, buf_bytes(&tags));
-    buf_reset(&tags);
-    tag_values_put_assigned(&c->values, &tags);
-    buf_put_blob(out, buf_bytes(&tags));
-    (void)tag_values_change(&c->values, (struct bytes){0}, &tags);
-    buf_put_blob(out, buf_bytes(&tags));
+    ended_retag_put_assignment(&c->values, out);
     buf_deinit(&tags);
     buf_deinit(&values);
+}
+
+/* Takes 'ended'. */
+static void put_retagged(struct tsdb *db, const struct table *t, struct ended_set *ended,
+                         uint64_t index)
+{
+    struct series_set *set =
+        series_set_edit(t->series, &(struct series_edit){.ended = ended, .retagged_index = index});
+    struct version v = versions_copy(&db->versions);
+    catalog_unref(v.catalog);
+    v.catalog = catalog_with_table(db->versions.current->catalog, table_with_series(t, set));
+    versions_put(&db->versions, v);
 }
 
 /* Leaves the change to the readers of the ended files at 'positions'. */
@@ -214,12 +225,50 @@ static void retag_files(struct tsdb *db, const struct change *c, const struct id
         put_retag(c, index, &f->retags);
         f->stale_index = index < f->stale_index ? index : f->stale_index;
     }
-    struct series_set *set =
-        series_set_edit(t->series, &(struct series_edit){.ended = ended, .retagged_index = index});
-    struct version v = versions_copy(&db->versions);
-    catalog_unref(v.catalog);
-    v.catalog = catalog_with_table(db->versions.current->catalog, table_with_series(t, set));
-    versions_put(&db->versions, v);
+    put_retagged(db, t, ended, index);
+}
+
+static void capture_ended(struct tsdb *db, const struct table *t, const struct id_selection *ids)
+{
+    const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
+    struct ended_scan scan;
+    struct buf tags = {0};
+    ended_scan_init(&scan, &now, t, id_selection_choice(ids));
+    for (const struct series *s; (s = ended_scan_next(&scan)) != NULL;) {
+        if (scan.woken == NULL && id_selection_retag(ids, s, &tags)) {
+            change_capture_tags(db, t, scan.record.tags, buf_bytes(&tags));
+        }
+    }
+    (void)!ended_scan_end(&scan, &db->ended_failure);
+    version_unpin(now.version);
+    buf_deinit(&tags);
+}
+
+void tag_change_apply_ids(struct tsdb *db, const struct table *t, const struct id_selection *ids,
+                          uint64_t index)
+{
+    CHECK(ids->run_count > 0);
+    struct buf tags = {0};
+    int64_t size = 0;
+    size_t at = 0;
+    for (struct series *s; (s = id_selection_next_in_memory(ids, t->series, &at)) != NULL;) {
+        if (id_selection_retag(ids, s, &tags)) {
+            size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
+            change_capture_tags(db, t, series_tags(s, UINT64_MAX), buf_bytes(&tags));
+            set_tags(db, t->series, s, index, buf_bytes(&tags));
+        }
+    }
+    buf_deinit(&tags);
+    if (change_log_is_recording(db)) {
+        capture_ended(db, t, ids);
+    }
+    rollup_note_tags(db, t->id, ids->runs[0].first, ids->runs[ids->run_count - 1].last, index);
+    end_change(db, t->series, index, size);
+    if (series_set_ended(t->series) != NULL) {
+        struct ended_set *ended = ended_set_copy(series_set_ended(t->series));
+        db_grow_manifest(db, id_selection_retag_files(ids, ended, index));
+        put_retagged(db, t, ended, index);
+    }
 }
 
 /* Changes the matching ended series, and returns their number. It wakes at most as many as a series

@@ -21,6 +21,11 @@ MUST_CHECK enum err_code tag_change_apply(struct tsdb *db, struct bytes request,
  * has checked the size limit. Apply lane only. */
 void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
                          size_t key_count, uint64_t index);
+struct id_selection;
+/* Like tag_change_apply_to(), and wakes no series. It may replace the catalog, so the caller must
+ * hold a reference to the one with 't'. */
+void tag_change_apply_ids(struct tsdb *db, const struct table *t, const struct id_selection *ids,
+                          uint64_t index);
 /* Apply lane. Removes the values of dropped tags from the series of the table. */
 void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t index);
 

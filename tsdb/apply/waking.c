@@ -3,6 +3,7 @@
 #include "tsdb/apply/waking.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/ended/id_selection.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/state/db.h"
@@ -45,6 +46,22 @@ static enum err_code wake(void *waker, const struct table *t, uint64_t hash, str
     return ended_scan_end(&scan, e);
 }
 
+/* The change stream and rule Y11 read the records of series that a step names by id. */
+static enum err_code verify_ids(void *waker, const struct table *t, struct bytes encoded,
+                                struct err *e)
+{
+    const struct tsdb_view now = view_of_current(((struct waker *)waker)->db->versions.current);
+    struct id_selection ids;
+    if (id_selection_init(&ids, t, encoded, &(struct err){0}) != ERR_OK) {
+        return ERR_OK; /* applying refuses the step */
+    }
+    struct ended_scan scan;
+    ended_scan_init(&scan, &now, t, id_selection_choice(&ids));
+    enum err_code code = ended_scan_verify(&scan, e);
+    id_selection_deinit(&ids);
+    return code;
+}
+
 /* Returns true, and a request that the caller frees, if the command searches the ended series. */
 static bool read_filters(const struct catalog *catalog, const struct command *command,
                          bool after_gaps, struct scan_request *r)
@@ -67,8 +84,11 @@ enum err_code waking_prepare(struct tsdb *db, const struct command *command,
 {
     const struct tsdb_view now = view_of_current(db->versions.current);
     struct waker waker = {db, index};
-    struct series_naming n = {
-        .index = index, .after_gaps = index <= db->gaps_until, .visit = wake, .context = &waker};
+    struct series_naming n = {.index = index,
+                              .after_gaps = index <= db->gaps_until,
+                              .visit = wake,
+                              .visit_ids = verify_ids,
+                              .context = &waker};
     struct scan_request r;
     if (read_filters(now.version->catalog, command, n.after_gaps, &r)) {
         struct ended_scan scan;
@@ -107,6 +127,13 @@ static enum err_code check_key(void *version, const struct table *t, uint64_t ha
     return check_files(version, t, &hash, e);
 }
 
+static enum err_code check_ids(void *version, const struct table *t, struct bytes ids,
+                               struct err *e)
+{
+    (void)ids;
+    return check_files(version, t, NULL, e);
+}
+
 enum err_code waking_check(struct version *v, const struct command *command, struct err *e)
 {
     bool has_damage = false;
@@ -116,7 +143,8 @@ enum err_code waking_check(struct version *v, const struct command *command, str
     if (!has_damage) {
         return ERR_OK;
     }
-    struct series_naming n = {.index = UINT64_MAX, .visit = check_key, .context = v};
+    struct series_naming n = {
+        .index = UINT64_MAX, .visit = check_key, .visit_ids = check_ids, .context = v};
     struct scan_request r;
     if (read_filters(v->catalog, command, false, &r)) {
         n.failure.code = check_files(v, r.table, NULL, &n.failure);

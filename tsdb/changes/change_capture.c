@@ -9,6 +9,7 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/ended/id_selection.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 
@@ -273,6 +274,29 @@ void change_capture_delete_request(struct tsdb *db, struct bytes request, bool a
         add_matching(&s, &r);
     }
     scan_request_deinit(&r);
+}
+
+void change_capture_delete_ids(struct tsdb *db, const struct table *t,
+                               const struct id_selection *ids, int64_t first, int64_t last)
+{
+    if (!is_wanted(db, t)) {
+        return;
+    }
+    const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
+    struct section s = {.db = db, .table = t};
+    const struct series *series = NULL;
+    for (size_t at = 0; (series = id_selection_next_in_memory(ids, t->series, &at)) != NULL;) {
+        add_range(&s, series, first, last);
+    }
+    struct ended_scan scan;
+    ended_scan_init(&scan, &now, t, id_selection_choice(ids));
+    while ((series = ended_scan_next(&scan)) != NULL) {
+        if (scan.woken == NULL) {
+            add_range(&s, series, first, last);
+        }
+    }
+    (void)!ended_scan_end(&scan, &db->ended_failure);
+    version_unpin(now.version);
 }
 
 void change_capture_delete_all(struct tsdb *db, const struct table *t, int64_t first, int64_t last)

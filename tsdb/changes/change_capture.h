@@ -19,6 +19,9 @@ void change_capture_rows(struct tsdb *db, const struct write_batch *before,
 /* Records an accepted tidemark.v1.DeleteRequest. */
 void change_capture_delete_request(struct tsdb *db, struct bytes request, bool after_gaps);
 /* These record a transaction's range delete, for all series or for the given series keys. */
+struct id_selection;
+void change_capture_delete_ids(struct tsdb *db, const struct table *t,
+                               const struct id_selection *ids, int64_t first, int64_t last);
 void change_capture_delete_all(struct tsdb *db, const struct table *t, int64_t first, int64_t last);
 void change_capture_delete_keys(struct tsdb *db, const struct table *t, const struct bytes *keys,
                                 size_t count, int64_t first, const int64_t *lasts);

@@ -164,7 +164,7 @@ static bool take_record(struct ended_scan *s)
     if (f->retags.size > 0) {
         buf_reset(&s->tags);
         buf_put_bytes(&s->tags, r->tags);
-        s->retagged_index = ended_retag_apply(buf_bytes(&f->retags), &s->tags);
+        s->retagged_index = ended_retag_apply(buf_bytes(&f->retags), r->id, &s->tags);
         r->tags = buf_bytes(&s->tags);
     }
     s->changed.tags = r->tags;

@@ -11,6 +11,10 @@
 
 /* Approximate bytes of a loaded series without its tags, with its places in the lists of a scan. */
 enum { SERIES_SIZE = 160 };
+/* A view may find so many series by key beyond the budget, so that queries fail no small change. */
+enum { EXCESS_COUNT_MAX = 16384 };
+
+#define VARIANT_STEP ((UINT64_C(1) << 48) + 1)
 
 struct loaded {
     uint64_t id;
@@ -23,6 +27,7 @@ struct loaded_series {
     pthread_mutex_t mutex; /* guards the fields below */
     struct id_array all;   /* struct loaded */
     uint64_t size;
+    uint64_t excess_count;
 };
 
 struct loaded_series *loaded_series_open(struct tsdb *db)
@@ -86,33 +91,54 @@ bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t fro
     return size == 0 || atomic_load(&v->loaded->db->loaded_size) + size < size_max(v->loaded->db);
 }
 
-static enum err_code keep(struct loaded_series *l, const struct series **s, struct err *e)
+/* A transaction's overlay shares the series of its snapshot, but may give one other tags. Such a copy
+ * has a multiple of VARIANT_STEP added to its id. If there is none, *id is free for it. */
+static const struct series *find(const struct loaded_series *l, const struct series *s,
+                                 uint64_t *id)
+{
+    *id = s->id;
+    for (const struct loaded *x; (x = id_array_find(&l->all, *id)) != NULL; *id += VARIANT_STEP) {
+        if (x->series->id == s->id &&
+            bytes_equal(series_tags(x->series, UINT64_MAX), series_tags(s, UINT64_MAX))) {
+            return x->series;
+        }
+    }
+    return NULL;
+}
+
+static enum err_code keep(struct loaded_series *l, const struct series **s, bool by_key,
+                          struct err *e)
 {
     CHECK(l != NULL);
     (void)pthread_mutex_lock(&l->mutex);
-    const struct loaded *found = id_array_find(&l->all, (*s)->id);
-    if (found == NULL && atomic_load(&l->db->loaded_size) < size_max(l->db)) {
+    uint64_t id = 0;
+    const struct series *found = find(l, *s, &id);
+    if (found == NULL && (atomic_load(&l->db->loaded_size) < size_max(l->db) ||
+                          (by_key && l->excess_count++ < EXCESS_COUNT_MAX))) {
         struct series *copy =
             series_new((*s)->id, (*s)->index_created, (*s)->key, series_tags(*s, UINT64_MAX));
         uint64_t size = SERIES_SIZE + copy->key.size + copy->first_tags_size;
-        found = id_array_add(&l->all, &(struct loaded){copy->id, copy});
+        (void)id_array_add(&l->all, &(struct loaded){id, copy});
+        found = copy;
         l->size += size;
         (void)atomic_fetch_add(&l->db->loaded_size, size);
     }
     (void)pthread_mutex_unlock(&l->mutex);
-    *s = found != NULL ? found->series : NULL;
+    *s = found;
     return found != NULL
                ? ERR_OK
                : err_set(e, ERR_FULL,
                          "the ended series of the running queries fill the %" PRIu64 " MiB that "
-                         "this node has for them: select a shorter time range or fewer series",
-                         size_max(l->db) / LIMIT_MIB);
+                         "this node has for them: select a shorter time range or fewer series%s",
+                         size_max(l->db) / LIMIT_MIB,
+                         by_key ? ", or change rows with atomic_changes = off" : "");
 }
 
 enum err_code view_keep_series(const struct tsdb_view *v, const struct series_set *set,
                                const struct series **s, struct err *e)
 {
-    return series_set_find(set, (*s)->hash, (*s)->key) == *s ? ERR_OK : keep(v->loaded, s, e);
+    return series_set_find(set, (*s)->hash, (*s)->key) == *s ? ERR_OK
+                                                             : keep(v->loaded, s, false, e);
 }
 
 enum err_code view_find_series(const struct tsdb_view *v, const struct table *t, struct bytes key,
@@ -127,7 +153,7 @@ enum err_code view_find_series(const struct tsdb_view *v, const struct table *t,
     struct ended_scan scan;
     ended_scan_init(&scan, v, t, series_all());
     *out = ended_scan_find(&scan, hash, key);
-    enum err_code code = *out != NULL ? keep(v->loaded, out, e) : ERR_OK;
+    enum err_code code = *out != NULL ? keep(v->loaded, out, true, e) : ERR_OK;
     enum err_code read = ended_scan_end(&scan, e);
     return read != ERR_OK ? read : code;
 }
@@ -146,7 +172,7 @@ enum err_code view_list_ended(const struct tsdb_view *v, const struct table *t,
     *out = (struct series_list){0};
     ended_scan_init(&scan, v, t, choice);
     for (const struct series *s; code == ERR_OK && (s = ended_scan_next(&scan)) != NULL;) {
-        code = scan.woken != NULL ? ERR_OK : keep(v->loaded, &s, e);
+        code = scan.woken != NULL ? ERR_OK : keep(v->loaded, &s, false, e);
         if (code == ERR_OK) {
             add(out, s);
         }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The input is taken as a head, a page, changes of tags, a checkpoint's list and a manifest's section. */
+/* The input is taken as a head, a page, changes of tags, a step's ids, a checkpoint's list and a manifest's section. */
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "testkit/fake_disk.h"
 #include "tsdb/ended/ended_retag.h"
-#include "tsdb/ended/ended_scan.h"
+#include "tsdb/ended/id_selection.h"
 #include "tsdb/series/ended_section.h"
 #include "tsdb/state/db.h"
 #include "tsdb/test/plain_commands.h"
@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     struct buf b = {0};
     tags_put(&b, 1, bytes_str("a"));
-    (void)ended_retag_apply(input, &b);
+    (void)ended_retag_apply(input, 2, &b);
     buf_reset(&b);
     struct fake_disk *disk = fake_disk_create(1);
     struct tsdb *db = NULL;
@@ -37,6 +37,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         struct bytes k = bytes_of(key, sizeof key);
         (void)series_set_add(catalog_table(db->versions.current->catalog, 0)->series,
                              db->series_id_next++, 1, k, k);
+    }
+    const struct table *t = catalog_table(db->versions.current->catalog, 0);
+    struct id_selection ids;
+    if (id_selection_init(&ids, t, input, NULL) == ERR_OK) {
+        (void)!id_selection_verify(&ids, db->versions.current, t, NULL);
+        id_selection_deinit(&ids);
     }
     wire_put_bytes(&b, PB_CHECKPOINT_RETIRED_SERIES, input);
     apply(db, COMMAND_CHECKPOINT, &b);

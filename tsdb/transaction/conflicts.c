@@ -223,6 +223,11 @@ static enum err_code check_key(struct search *s, const struct series_step *chang
                                : ERR_OK;
 }
 
+static bool covers(const struct series_step *change, uint64_t id)
+{
+    return change->all_series || id_selection_has(&change->ids, id);
+}
+
 /* Checking the rows of a series takes only its id, so this reads no ended file. */
 static enum err_code check_ended_ids(struct search *s, const struct series_step *change,
                                      const struct ended_file *f, struct err *e)
@@ -234,8 +239,8 @@ static enum err_code check_ended_ids(struct search *s, const struct series_step 
     }
     for (struct ended_ids ids = ended_ids_of(f); code == ERR_OK && ended_ids_next(&ids);) {
         const struct series series = {.id = ids.id, .vgroup = ids.vgroup & 7};
-        code =
-            check_rows(s, &(struct target){change->table, &series, &series, {&range, 1}, false}, e);
+        const struct target x = {change->table, &series, &series, {&range, 1}, false};
+        code = covers(change, ids.id) ? check_rows(s, &x, e) : ERR_OK;
     }
     return code;
 }
@@ -252,12 +257,21 @@ static enum err_code check_all_series(struct search *s, const struct series_step
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         const struct series *series =
             i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
-        code = check_key(s, change, STEP_DELETE, series->key, change->last, e);
+        if (covers(change, series->id)) {
+            code = check_key(s, change, STEP_DELETE, series->key, change->last, e);
+        }
     }
     for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
         code = check_ended_ids(s, change, &ended->files[i], e);
     }
     return code;
+}
+
+/* A rewritten ended file does not tell when its tags changed, so any change in the table counts. */
+static enum err_code check_any_tags(struct search *s, const struct table *t, struct err *e)
+{
+    const struct series_set *set = s->now != NULL ? view_series_set(s->now, t) : t->series;
+    return series_set_retagged_index(set) > s->snapshot ? conflict(s, t, "tags", e) : ERR_OK;
 }
 
 static enum err_code check_series(struct search *s, const struct step *step, struct err *e)
@@ -272,6 +286,9 @@ static enum err_code check_series(struct search *s, const struct step *step, str
     bool truncates = change.first == INT64_MIN && change.last == INT64_MAX;
     if (code == ERR_OK && change.all_series && !truncates) {
         code = check_all_series(s, &change, e);
+    } else if (code == ERR_OK && change.ids.run_count > 0) {
+        code = step->kind == STEP_DELETE ? check_all_series(s, &change, e)
+                                         : check_any_tags(s, change.table, e);
     }
     size_t count = change.all_series ? 0 : change.key_count;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {

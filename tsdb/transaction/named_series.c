@@ -68,6 +68,9 @@ static void name_changed_rows(struct series_naming *n, const struct catalog *cat
         for (struct bytes key; transaction_next_key(&in, &key);) {
             name_key(n, t, key);
         }
+        if (change.ids.size > 0 && n->visit_ids != NULL && n->failure.code == ERR_OK) {
+            n->failure.code = n->visit_ids(n->context, t, change.ids, &n->failure);
+        }
     }
     row_step_deinit(&rows);
 }

@@ -15,6 +15,9 @@ struct series_naming {
     bool after_gaps; /* see table_need_id() */
     enum err_code (*visit)(void *context, const struct table *t, uint64_t hash, struct bytes key,
                            struct err *e);
+    /* Optional, for a step that has an encoded id_selection.h. */
+    enum err_code (*visit_ids)(void *context, const struct table *t, struct bytes ids,
+                               struct err *e);
     void *context;
     struct err failure; /* the first error of 'visit', which is then not called again */
 };

@@ -358,6 +358,23 @@ static enum err_code add_row_change(struct overlay *o, const struct step *step, 
     return ERR_OK;
 }
 
+static void change_tags_by_id(struct overlay *o, struct series_set *set,
+                              const struct id_selection *ids)
+{
+    struct buf tags = {0};
+    size_t at = 0;
+    for (struct series *s; (s = id_selection_next_in_memory(ids, set, &at)) != NULL;) {
+        if (id_selection_retag(ids, s, &tags)) {
+            mem_free(series_set_tags(set, s, o->view.index, buf_bytes(&tags)));
+            o->copied_size += tags.size;
+        }
+    }
+    buf_deinit(&tags);
+    /* No other thread has this copy. */
+    struct ended_set *ended = (struct ended_set *)(uintptr_t)series_set_ended(set);
+    o->copied_size += ended != NULL ? id_selection_retag_files(ids, ended, o->view.index) : 0;
+}
+
 static void change_tags(struct overlay *o, const struct series_step *change)
 {
     struct series_set *set = private_series(o, change->table);
@@ -365,6 +382,9 @@ static void change_tags(struct overlay *o, const struct series_step *change)
     o->is_movable = false;
     if (rollup_reads_tags(&o->version, change->table->id)) {
         note_change(o, change->table);
+    }
+    if (change->ids.run_count > 0) {
+        change_tags_by_id(o, set, &change->ids);
     }
     for (size_t i = 0; i < change->key_count; i++) {
         struct series *s = series_set_find(set, series_key_hash(change->keys[i]), change->keys[i]);
@@ -388,6 +408,12 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     }
     if (step->kind == STEP_SET_TAGS) {
         change_tags(o, &change);
+    } else if (change.ids.run_count > 0) {
+        struct tombstones *before = o->version.tombstones;
+        o->version.tombstones = series_step_hide_all(&change, before, o->view.own_index);
+        tombstones_unref(before);
+        o->copied_size += change.ids.run_count * sizeof *change.ids.runs;
+        o->is_movable = false;
     } else if (change.all_series) {
         o->deletes =
             mem_grow(o->deletes, &o->delete_capacity, o->delete_count + 1, sizeof *o->deletes);

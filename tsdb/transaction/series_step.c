@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "tsdb/catalog/series.h"
 
@@ -61,7 +62,12 @@ enum err_code series_step_init(struct series_step *s, const struct catalog *cata
     if (code == ERR_OK && change.key_count > LIMIT_SERIES_MAX) {
         code = err_set(e, ERR_RANGE, "a step may name at most %d series", LIMIT_SERIES_MAX);
     }
-    if (code == ERR_OK && step->kind == STEP_SET_TAGS) {
+    if (code == ERR_OK && change.ids.size > 0) {
+        code = catalog_cluster_version(catalog) < CLUSTER_VERSION_5
+                   ? cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_5,
+                                            "a change by series ids")
+                   : id_selection_init(&s->ids, s->table, change.ids, e);
+    } else if (code == ERR_OK && step->kind == STEP_SET_TAGS) {
         code = change.all_series
                    ? err_set(e, ERR_INVALID, "a tag change must name its series")
                    : tag_values_init(&s->values, s->table, step->body, PB_SERIES_CHANGE_VALUES, e);
@@ -79,6 +85,7 @@ enum err_code series_step_init(struct series_step *s, const struct catalog *cata
 void series_step_deinit(struct series_step *s)
 {
     tag_values_deinit(&s->values);
+    id_selection_deinit(&s->ids);
     mem_free(s->keys);
     mem_free(s->lasts);
     *s = (struct series_step){0};
@@ -100,8 +107,10 @@ void series_step_draft(const struct series_step *s, series_resolver *resolve, vo
 struct tombstones *series_step_hide_all(const struct series_step *s, struct tombstones *t,
                                         uint64_t index)
 {
-    CHECK(s->all_series);
     const struct hidden hidden = {index, s->first, s->last};
+    if (!s->all_series) {
+        return tombstones_with(t, s->table->id, &hidden, s->ids.runs, s->ids.run_count);
+    }
     const struct series_run all = {1, UINT64_MAX};
     return series_set_total(s->table->series) == 0
                ? tombstones_ref(t)

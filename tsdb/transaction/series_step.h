@@ -8,6 +8,7 @@
 
 #include "proto/transaction.h"
 #include "tsdb/catalog/tag_values.h"
+#include "tsdb/ended/id_selection.h"
 #include "tsdb/store/tombstones.h"
 #include "tsdb/transaction/row_step.h"
 
@@ -17,7 +18,8 @@ struct series_step {
     struct bytes *keys; /* series keys, sorted and distinct */
     int64_t *lasts;     /* delete only: last deleted time for each key */
     size_t key_count;
-    int64_t first; /* delete only: the time range [first, last] */
+    struct id_selection ids; /* in place of the keys and the values */
+    int64_t first;           /* delete only: the time range [first, last] */
     int64_t last;
     uint64_t row_count;       /* delete only: number of rows that the statement saw; 0: unknown */
     struct tag_values values; /* tag change only: the new values */
@@ -32,7 +34,7 @@ void series_step_deinit(struct series_step *s);
 /* For a delete: adds a row tombstone to 'out' for each series that the step names by key. */
 void series_step_draft(const struct series_step *s, series_resolver *resolve, void *context,
                        struct row_tombstones_draft *out);
-/* For a delete of all series: returns 't' plus the step's tombstone at log index 'index'. The
+/* For a delete of all series or by ids: returns 't' plus the step's tombstone at log index 'index'. The
  * caller owns the result. */
 struct tombstones *series_step_hide_all(const struct series_step *s, struct tombstones *t,
                                         uint64_t index);

@@ -255,7 +255,10 @@ static void tombstone_buckets(struct progress *p, const struct series_step *chan
         return;
     }
     struct rollup_mark tombstone = rollup_mark_of_all(p->db, p->index, change->first, change->last);
-    if (!change->all_series) {
+    if (change->ids.run_count > 0) {
+        tombstone.series_first = change->ids.runs[0].first;
+        tombstone.series_last = change->ids.runs[change->ids.run_count - 1].last;
+    } else if (!change->all_series) {
         tombstone.series_first = UINT64_MAX;
         tombstone.series_last = 0;
     }
@@ -283,14 +286,15 @@ static void apply_delete(struct progress *p, const struct series_step *change)
     struct undo_entry entry = {.table_id = change->table->id,
                                .row_count = change->row_count,
                                .size = change->row_count * change->table->row_size};
-    if (change->all_series) {
+    if (change->all_series || change->ids.run_count > 0) {
+        db_grow_manifest(p->db, change->ids.run_count * sizeof *change->ids.runs);
         struct tombstones *before = next.tombstones;
         next.tombstones = series_step_hide_all(change, before, p->index);
         tombstones_unref(before);
     }
     if (change->row_count == 0) {
-        entry.series_count =
-            change->all_series ? series_set_total(change->table->series) : change->key_count;
+        entry.series_count = change->all_series ? series_set_total(change->table->series)
+                                                : change->key_count + change->ids.series_count;
         entry.first = change->first;
         entry.last = change->last;
     }
@@ -306,6 +310,8 @@ static void capture_delete(struct tsdb *db, const struct series_step *s)
     }
     if (s->all_series) {
         change_capture_delete_all(db, s->table, s->first, s->last);
+    } else if (s->ids.run_count > 0) {
+        change_capture_delete_ids(db, s->table, &s->ids, s->first, s->last);
     } else {
         change_capture_delete_keys(db, s->table, s->keys, s->key_count, s->first, s->lasts);
     }
@@ -321,6 +327,10 @@ static void apply_series(struct progress *p, const struct step *step)
     if (step->kind == STEP_DELETE) {
         capture_delete(db, &change);
         apply_delete(p, &change);
+    } else if (change.ids.run_count > 0) {
+        tag_change_apply_ids(db, change.table, &change.ids, p->index);
+        catalog_unref(p->walk.catalog);
+        p->walk.catalog = catalog_ref(db->versions.current->catalog);
     } else {
         tag_change_apply_to(db, &change.values, change.keys, change.key_count, p->index);
     }

@@ -194,9 +194,36 @@ static enum err_code add_table_delete(struct transaction_survey *s,
     }
     s->table_deletes = mem_grow(s->table_deletes, &s->table_delete_capacity,
                                 s->table_delete_count + 1, sizeof *s->table_deletes);
-    s->table_deletes[s->table_delete_count++] =
-        (struct table_delete){change->table->id, {s->step_number, change->first, change->last}};
+    size_t size = change->ids.run_count * sizeof *change->ids.runs;
+    s->table_deletes[s->table_delete_count++] = (struct table_delete){
+        change->table->id,
+        {s->step_number, change->first, change->last},
+        size > 0 ? memcpy(arena_take(&s->arena, size), change->ids.runs, size) : NULL,
+        change->ids.run_count};
     return ERR_OK;
+}
+
+static enum err_code survey_ids(struct transaction_survey *s, enum step_kind kind,
+                                const struct series_step *change, struct err *e)
+{
+    enum err_code code =
+        s->db != NULL && s->after_gaps /* rule Y11 */
+            ? id_selection_verify(&change->ids, s->db->versions.current, change->table, e)
+            : ERR_OK;
+    if (code != ERR_OK) {
+        return code;
+    }
+    if (kind == STEP_DELETE) {
+        return add_table_delete(s, change, e);
+    }
+    /* The manifest holds the change, and the leader keeps an eighth of its limit free. */
+    s->retag_size += id_selection_retag_size(&change->ids);
+    return s->retag_size <= LIMIT_MANIFEST_SIZE_MAX / 10
+               ? ERR_OK
+               : err_set(e, ERR_RANGE,
+                         "the new tags of the transaction take more than %d MiB: commit "
+                         "the changes in several transactions",
+                         LIMIT_MANIFEST_SIZE_MAX / 10 / LIMIT_MIB);
 }
 
 static enum err_code survey_series_change(struct transaction_survey *s, const struct step *step,
@@ -208,7 +235,9 @@ static enum err_code survey_series_change(struct transaction_survey *s, const st
         return code;
     }
     code = step_walk_admit(&s->walk, change.table, e);
-    if (step->kind == STEP_SET_TAGS) {
+    if (change.ids.run_count > 0) {
+        code = code == ERR_OK ? survey_ids(s, step->kind, &change, e) : code;
+    } else if (step->kind == STEP_SET_TAGS) {
         s->series_size += change.key_count * tag_values_size(&change.values);
     } else if (change.all_series) {
         if (code == ERR_OK) {
@@ -361,13 +390,16 @@ enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes 
 
 /* --- rows that later steps delete --- */
 
-static bool is_in_table_delete(const struct transaction_survey *s, uint64_t table_id, uint64_t step,
-                               int64_t time)
+static bool is_in_table_delete(const struct transaction_survey *s, const struct table *t,
+                               const struct write_series *series, uint64_t step, int64_t time)
 {
     for (size_t i = s->table_delete_count; i > 0 && s->table_deletes[i - 1].rows.index > step;
          i--) {
         const struct table_delete *d = &s->table_deletes[i - 1];
-        if (d->table_id == table_id && time >= d->rows.from && time <= d->rows.until) {
+        if (d->table_id == t->id && time >= d->rows.from && time <= d->rows.until &&
+            (d->runs == NULL ||
+             series_runs_find(d->runs, d->run_count, id_of(s, t, series->hash, series->key)) !=
+                 SIZE_MAX)) {
             return true;
         }
     }
@@ -393,7 +425,7 @@ size_t transaction_survey_run_end(const struct transaction_survey *s, const stru
                                 &tombstones);
         }
         bool is_deleted = series_tombstones_touch(&tombstones, step, time, time) ||
-                          is_in_table_delete(s, w->table->id, step, time);
+                          is_in_table_delete(s, w->table, series, step, time);
         if (row > from && is_deleted != *deleted) {
             break;
         }

@@ -15,7 +15,9 @@
 /* A delete of all series. */
 struct table_delete {
     uint64_t table_id;
-    struct hidden rows; /* rows.index holds the number of the step */
+    struct hidden rows;            /* rows.index holds the number of the step */
+    const struct series_run *runs; /* NULL: all series */
+    size_t run_count;
 };
 
 struct transaction_survey {
@@ -36,6 +38,7 @@ struct transaction_survey {
     struct stamp stamp;
     uint64_t series_count; /* number of new series that count toward the limits */
     uint64_t series_size;  /* upper bound on the bytes added to series keys and tags */
+    uint64_t retag_size;   /* bytes that tag changes by id add to the manifest */
     struct tsdb_load load;
     uint64_t rows; /* number of rows written or updated */
     /* Row tombstones that the transaction requires, without the optional ones. */

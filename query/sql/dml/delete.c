@@ -5,13 +5,14 @@
  * conditions select a set of series in one range of times, a first query counts the rows of each
  * series. Many rows then become one delete step, which names only the series and the range. The
  * range of a series ends at the last row that the statement has seen, so it spares rows that others
- * append meanwhile. */
+ * append meanwhile. Many ended series get a second step, which names their ids. */
 #include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/bucket_purge.h"
 #include "sql/dml/row_editor.h"
+#include "sql/dml/target_rows.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
@@ -174,15 +175,17 @@ static void bind_delete(struct sql_binding *b)
 
 /* The series and the time range that a DELETE selects. */
 struct selection {
+    struct sql_target_rows rows;
     struct series_change change;
+    struct series_change by_id; /* for the series that 'rows' has taken */
     struct buf keys;
     struct buf lasts;
     /* A bound is so far from 1970 that several stored times map to one SQL timestamp. */
     bool has_inexact_time;
 };
 
-static void add_series(const struct table *t, struct selection *s, const struct sql_vector *columns,
-                       size_t row)
+static void add_series(const struct table *t, struct selection *s, struct bytes key,
+                       const struct sql_vector *columns, size_t row)
 {
     int64_t first_shown = columns[FIRST_COLUMN].values[row].integer;
     int64_t last_shown = columns[LAST_COLUMN].values[row].integer;
@@ -190,10 +193,13 @@ static void add_series(const struct table *t, struct selection *s, const struct 
     int64_t last = sql_last_stored_time(t, last_shown);
     s->has_inexact_time |= !table_has_counted_time(t) &&
                            (first_shown < -SQL_TIME_EXACT || last_shown > SQL_TIME_EXACT);
-    s->change.row_count += (uint64_t)columns[COUNT_COLUMN].values[row].integer;
-    s->change.first = first < s->change.first ? first : s->change.first;
-    s->change.last = last > s->change.last ? last : s->change.last;
-    if (!s->change.all_series) {
+    bool is_taken = sql_target_rows_take(&s->rows, key, (struct bytes){0});
+    struct series_change *change = is_taken ? &s->by_id : &s->change;
+    change->row_count += (uint64_t)columns[COUNT_COLUMN].values[row].integer;
+    change->first = first < change->first ? first : change->first;
+    change->last = last > change->last ? last : change->last;
+    if (!is_taken && !change->all_series) {
+        transaction_put_key(&s->keys, key);
         buf_put_u64(&s->lasts, (uint64_t)last);
     }
 }
@@ -203,22 +209,31 @@ static void find_range(struct sql_execution *x, const struct sql_query *query, s
     const struct delete_plan *plan = x->plan;
     struct sql_tag_encoder tags;
     sql_tag_encoder_init(&tags, x->arena, plan->table);
-    struct sql_cursor *cursor = sql_cursor_open(x->context, query, x->view, x->parameters);
+    sql_target_rows_init(&s->rows, x, query, plan->table,
+                         s->change.all_series ? SQL_TARGET_TOTAL : SQL_TARGET_SERIES);
     struct sql_batch batch;
-    while (sql_cursor_next(cursor, &batch)) {
+    while (sql_target_rows_next(&s->rows, &batch)) {
         for (size_t row = 0; row < batch.row_count; row++) {
             if (batch.columns[COUNT_COLUMN].values[row].integer == 0) {
                 continue;
             }
-            add_series(plan->table, s, batch.columns, row);
-            if (!s->change.all_series) {
-                transaction_put_key(&s->keys,
-                                    sql_tag_encoder_key(&tags, batch.columns + KEY_COLUMNS, row));
-            }
+            struct bytes key = s->change.all_series
+                                   ? (struct bytes){0}
+                                   : sql_tag_encoder_key(&tags, batch.columns + KEY_COLUMNS, row);
+            add_series(plan->table, s, key, batch.columns, row);
         }
     }
-    sql_cursor_close(cursor);
     sql_tag_encoder_deinit(&tags);
+}
+
+static void add_steps(struct sql_execution *x, struct selection *s)
+{
+    if (s->change.row_count > 0) {
+        s->change.lasts = buf_bytes(&s->lasts);
+        (void)sql_transaction_change(x->transaction, x->context, s->rows.table, STEP_DELETE,
+                                     s->change, &s->keys);
+    }
+    sql_target_rows_change(&s->rows, STEP_DELETE, s->by_id);
 }
 
 static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
@@ -233,21 +248,21 @@ static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
     /* The only delete that cluster version 1 can commit is a range of all series. */
     bool is_version_1 = catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2;
     struct selection s = {.change = {.first = INT64_MAX, .last = INT64_MIN}};
+    s.by_id = s.change;
     s.change.all_series =
         plan->in_total != NULL &&
         (is_version_1 || series_set_total(plan->table->series) > LISTED_SERIES_MAX);
     find_range(x, s.change.all_series ? plan->in_total : plan->by_series, &s);
-    x->row_count = sql_failed(x->context) ? 0 : s.change.row_count;
+    x->row_count = sql_failed(x->context) ? 0 : s.change.row_count + s.by_id.row_count;
     bool is_range = is_version_1 || s.has_inexact_time ||
                     x->row_count > (uint64_t)sql_transaction_setting(
                                        x->transaction, SETTING_KEY_XACT_LOGGED_DELETE_ROWS);
     if (x->row_count > 0 && is_range) {
-        s.change.lasts = buf_bytes(&s.lasts);
-        (void)sql_transaction_change(x->transaction, x->context, plan->table, STEP_DELETE, s.change,
-                                     &s.keys);
+        add_steps(x, &s);
     } else if (x->row_count > 0) {
         x->row_count = sql_run_edit(x, plan->rows);
     }
+    sql_target_rows_deinit(&s.rows);
     buf_deinit(&s.keys);
     buf_deinit(&s.lasts);
 }

@@ -2,6 +2,7 @@
 /* The query that selects the rows of an UPDATE or DELETE, and gives them to the row editor. */
 #include "sql/dml/change_batches.h"
 #include "sql/dml/row_editor.h"
+#include "sql/dml/target_rows.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_rows.h"
 
@@ -134,12 +135,13 @@ uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan)
     struct sql_row_editor *r = sql_row_editor_open(x, plan->edit);
     struct sql_full_row before = new_row(x->arena, assigned->table);
     struct sql_full_row after = new_row(x->arena, assigned->table);
-    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, x->parameters);
+    struct sql_target_rows rows;
+    sql_target_rows_init(&rows, x, plan->query, assigned->table, SQL_TARGET_ROWS);
     struct sql_batch batch;
     bool goes_by_row = sql_returns_by_row(x, plan->query);
     bool ok = true;
-    sql_cursor_expect(cursor, goes_by_row ? 1 : SIZE_MAX);
-    while (ok && sql_cursor_next(cursor, &batch)) {
+    rows.expected = goes_by_row ? 1 : SIZE_MAX;
+    while (ok && sql_target_rows_next(&rows, &batch)) {
         if (joined.width > 0) {
             sql_rows_append(&joined, batch.columns + own_count, NULL, batch.row_count);
             ok = !sql_failed(x->context);
@@ -152,7 +154,7 @@ uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan)
                  (!goes_by_row || sql_row_editor_flush(r)) && commit_if_full(&batches, r);
         }
     }
-    sql_cursor_close(cursor);
+    sql_target_rows_deinit(&rows);
     uint64_t count = sql_row_editor_close(r);
     sql_batches_end(&batches, count);
     x->transaction->statement->joined = NULL;

@@ -8,6 +8,7 @@
 #include "sql/access/sql_rights.h"
 #include "sql/dml/earlier_changes.h"
 #include "sql/dml/row_editor.h"
+#include "sql/dml/target_rows.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
@@ -180,6 +181,7 @@ static void bind_update(struct sql_binding *b)
 
 /* The tag change step under construction. */
 struct tag_step {
+    struct sql_target_rows rows;
     struct sql_tag_encoder tags;
     struct buf values;
     struct buf keys;
@@ -220,7 +222,9 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
         buf_put_bytes(&s->values, buf_bytes(&s->next_values));
     }
     struct bytes series = sql_tag_encoder_key(&s->tags, key, row);
-    transaction_put_key(&s->keys, series);
+    if (!sql_target_rows_take(&s->rows, series, buf_bytes(&s->values))) {
+        transaction_put_key(&s->keys, series);
+    }
     sql_part_note_series(x->transaction, targets->table, series);
     x->row_count += (uint64_t)columns[targets->count].values[row].integer;
     return !sql_failed(x->context);
@@ -231,16 +235,17 @@ static void update_tags(struct sql_execution *x)
     const struct update_plan *plan = x->plan;
     struct tag_step s = {.earlier = sql_earlier_changes_open(x, plan->targets.table)};
     sql_tag_encoder_init(&s.tags, x->arena, plan->targets.table);
-    struct sql_cursor *cursor = sql_cursor_open(x->context, plan->query, x->view, x->parameters);
+    sql_target_rows_init(&s.rows, x, plan->query, plan->targets.table, SQL_TARGET_SERIES);
     struct sql_batch batch;
     bool ok = true;
-    while (ok && sql_cursor_next(cursor, &batch)) {
+    while (ok && sql_target_rows_next(&s.rows, &batch)) {
         for (size_t row = 0; ok && row < batch.row_count; row++) {
             ok = add_series(x, &s, batch.columns, row);
         }
     }
-    sql_cursor_close(cursor);
     end_step(x, &s);
+    sql_target_rows_change(&s.rows, STEP_SET_TAGS, (struct series_change){0});
+    sql_target_rows_deinit(&s.rows);
     sql_earlier_changes_close(s.earlier);
     sql_tag_encoder_deinit(&s.tags);
     buf_deinit(&s.values);

@@ -63,8 +63,8 @@ struct sql_run {
     const struct sql_datum *parameters;
     const struct sql_vector *supplied; /* the rows passed to sql_cursor_supply() */
     size_t supplied_count;
-    struct sql_target_cursor *target; /* see scan/target_cursor.h; may be NULL */
-    struct io *clock;                 /* not NULL: the operators are timed */
+    struct sql_target_windows *target; /* see scan/target_windows.h; may be NULL */
+    struct io *clock;                  /* not NULL: the operators are timed */
     struct sql_arena arena;
     struct sql_vector *columns;      /* the current vectors, by column id */
     struct sql_vector_shape *shapes; /* type and length of each vector, by column id */

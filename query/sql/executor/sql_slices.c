@@ -197,6 +197,7 @@ static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory
     slice->context.all_digits = c->all_digits;
     sql_run_init(&slice->run, &slice->context, run->program, run->view, run->parameters);
     slice->run.slots = run->slots;
+    slice->run.target = run->target;
     memcpy(slice->run.notices, run->notices, run->program->plan_count * sizeof *run->notices);
     for (uint32_t i = 0; i < run->program->site_count; i++) {
         slice->run.states[i].known = run->states[i].known;

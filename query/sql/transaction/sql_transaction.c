@@ -324,7 +324,8 @@ bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
     change.table = bytes_str(table->name);
     change.table_id = has_final_id(t, table) ? table->id : 0;
     transaction_put_change(body, &change);
-    if (change.all_series && t->now.delete_count++ == TRANSACTION_DELETES_MAX) {
+    if ((change.all_series || (kind == STEP_DELETE && change.ids.size > 0)) &&
+        t->now.delete_count++ == TRANSACTION_DELETES_MAX) {
         sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                  "one transaction may delete from all series at most %d times",
                  TRANSACTION_DELETES_MAX);

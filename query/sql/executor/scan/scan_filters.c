@@ -5,6 +5,7 @@
 
 #include "sql/core/sql_check.h"
 #include "sql/executor/scan/scans.h"
+#include "sql/executor/scan/target_windows.h"
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
@@ -351,6 +352,9 @@ bool sql_scan_filters(struct sql_operator *op, struct tsdb_query *query)
                                                    op->plan->scan.rollup.states != NULL) &&
                    possible;
         sql_widen_to_buckets(op, query);
+    }
+    if (possible && op->run->target != NULL) {
+        sql_target_windows_narrow(op, query);
     }
     return possible;
 }

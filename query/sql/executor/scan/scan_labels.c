@@ -157,7 +157,8 @@ void sql_narrow_by_labels(struct sql_operator *op, struct tsdb_query *query)
     const struct table *planned = op->plan->scan.table;
     const struct tsdb_view *v = view_of_table(op->run->view, &planned);
     struct table *t = NULL;
-    if (catalog_find(v->version->catalog, query->database, query->table, &t, NULL) != ERR_OK ||
+    if (query->series != NULL ||
+        catalog_find(v->version->catalog, query->database, query->table, &t, NULL) != ERR_OK ||
         t->id != planned->id || t->version != planned->version) {
         return;
     }
