@@ -281,7 +281,7 @@ class Promql(unittest.TestCase):
             self.delete(*selectors)
             self.assertEqual(self.listed(), kept, selectors)
 
-    def test_delete_series_takes_several_statements_for_many_series(self):
+    def test_delete_series_takes_many_series(self):
         self.write(*(Series({"__name__": "m", "pod": f"{i:0100}"}, [(START * 1000, 1)])
                      for i in range(5000)))
         self.delete('{pod=~".*[1-9]"}')

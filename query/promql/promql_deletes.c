@@ -1,58 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Translates the selectors of admin/tsdb/delete_series into SQL's DELETE.
  *
- * PromQL's search decides which series match. A statement lists the values that those series have
- * in the tags that the selector tests. Each matcher tests one tag, so every combination of the
- * listed values matches too. A label whose own tag is empty is read from the tag 'labels' instead,
- * so series share a statement only if the same tags are empty. */
+ * Each matcher becomes a condition, so a statement does not grow with the number of series. A label
+ * whose own tag is empty is read from the tag 'labels' instead. A condition for that case can use no
+ * index, so PromQL's search first finds out whether it occurs. */
 #include <inttypes.h>
 
 #include "promql/promql_endpoints.h"
 #include "sql/access/sql_rights.h"
 #include "sql/core/sql_strings.h"
+#include "sql/functions/text/sql_regex.h"
 #include "sql/parser/sql_print.h"
 #include "sql/statements/label_counts.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/view.h"
 
-enum {
-    GROUP_COUNT = 1 << METRIC_TAG_COUNT,
-    STATEMENT_VALUES_SIZE = 256 * LIMIT_KIB,
-    VALUE_SIZE_MIN = 32
-};
-
-/* The series of one statement. */
-struct group {
-    struct promql_map values[METRIC_TAG_COUNT];
-    size_t size;
-};
-
 struct planner {
     struct promql_deletes *out;
     struct promql_period period;
     const struct table *tables[PROMQL_TABLE_COUNT];
-    unsigned tested; /* a bit for each tag that the selector tests */
-    struct group groups[PROMQL_TABLE_COUNT][GROUP_COUNT]; /* by the bits of the empty tags */
-    struct sql_arena scratch;                             /* holds the groups' values */
+    /* What the search for the current selector has found in each table. */
+    bool has_match[PROMQL_TABLE_COUNT];
+    bool lacks_tag[PROMQL_TABLE_COUNT][METRIC_TAG_COUNT];
+    struct sql_arena *arena;
 };
 
-static void print_values(struct planner *p, const char *tag, const struct promql_map *values,
-                         struct buf *out)
+static void print_text(struct sql_arena *a, struct bytes text, struct buf *out)
 {
-    if (promql_map_at(values, 0)->key.size == 0) {
-        buf_printf(out, "coalesce(%s, '') = ''", tag);
-        return;
+    if (text.size > 0 && memchr(text.data, 0, text.size) != NULL) {
+        promql_fail(a->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                    "a selector has a zero byte: select the series by other labels");
     }
-    buf_printf(out, "%s IN (", tag);
-    for (uint32_t i = 0; i < values->entries.count; i++) {
-        struct bytes value = promql_map_at(values, i)->key;
-        if (memchr(value.data, 0, value.size) != NULL) {
-            promql_fail(
-                p->scratch.context, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                "a value of the label %s has a zero byte: select the series by other labels", tag);
+    sql_print_string(sql_string(a, text), out);
+}
+
+/* An expression that has the label's value, or the empty text. */
+static const char *label_sql(struct sql_arena *a, struct bytes name)
+{
+    struct buf text = {0};
+    buf_printf(&text, "coalesce(");
+    if (metric_tag_of(name) != METRIC_TAG_LABELS) {
+        buf_printf(&text, "nullif(%s, ''), ", metric_tag_name(metric_tag_of(name)));
+    }
+    buf_printf(&text, "\"metric label\"(coalesce(labels, ''), ");
+    print_text(a, name, &text);
+    buf_printf(&text, "))");
+    return sql_keep_buf(a, &text);
+}
+
+static void print_matcher(struct sql_arena *a, const struct promql_matcher *m, const char *label,
+                          struct buf *out)
+{
+    buf_printf(out, "%s", m->is_negated ? "NOT " : "");
+    if (m->pattern != NULL) {
+        buf_printf(out, "\"matches whole re2\"(%s, ", label);
+        print_text(a, sql_regex_pattern(m->pattern), out);
+    } else if (m->value_count > 0) {
+        buf_printf(out, "%s IN (", label);
+        for (size_t i = 0; i < m->value_count; i++) {
+            buf_put(out, ",", i > 0 ? 1 : 0);
+            print_text(a, m->values[i], out);
         }
-        buf_put(out, ",", i > 0 ? 1 : 0);
-        sql_print_string(sql_string(&p->scratch, value), out);
+    } else {
+        buf_printf(out, "(octet_length(%s) >= %zu AND starts_with(%s, ", label, m->size_min, label);
+        print_text(a, m->prefix, out);
+        buf_put_u8(out, ')');
     }
     buf_put_u8(out, ')');
 }
@@ -65,16 +77,20 @@ static void print_bound(const struct table *t, const char *comparison, int64_t m
                ms);
 }
 
-static void add_statement(struct planner *p, const struct table *t, const struct group *g)
+static void add_statement(struct planner *p, enum promql_table table, struct sql_list matchers)
 {
+    const struct table *t = p->tables[table];
     struct buf text = {0};
-    const char *joint = "WHERE";
     buf_printf(&text, "DELETE FROM public.%s", t->name);
-    for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-        if (g->values[tag].entries.count > 0) {
-            buf_printf(&text, " %s ", joint);
-            print_values(p, metric_tag_name(tag), &g->values[tag], &text);
-            joint = "AND";
+    for (uint32_t i = 0; i < matchers.count; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        enum metric_tag tag = metric_tag_of(m->name);
+        buf_printf(&text, " %s ", i == 0 ? "WHERE" : "AND");
+        if (tag == METRIC_TAG_LABELS || p->lacks_tag[table][tag]) {
+            print_matcher(p->arena, m, label_sql(p->arena, m->name), &text);
+        } else {
+            buf_printf(&text, "%s <> '' AND ", metric_tag_name(tag));
+            print_matcher(p->arena, m, metric_tag_name(tag), &text);
         }
     }
     if (p->period.from_ms > -PROMQL_LIMIT_TIME_MS) {
@@ -86,52 +102,29 @@ static void add_statement(struct planner *p, const struct table *t, const struct
     sql_list_add(p->out->arena, &p->out->statements, sql_keep_buf(p->out->arena, &text));
 }
 
-static void flush_groups(struct planner *p)
-{
-    for (size_t table = 0; table < PROMQL_TABLE_COUNT; table++) {
-        for (struct group *g = p->groups[table]; g < p->groups[table] + GROUP_COUNT; g++) {
-            if (g->size > 0) {
-                add_statement(p, p->tables[table], g);
-            }
-            *g = (struct group){0};
-        }
-    }
-    sql_arena_reset(&p->scratch);
-}
-
 static void add_series(void *planner, const struct promql_stored *s)
 {
     struct planner *p = planner;
     struct bytes tags[METRIC_TAG_COUNT];
     sql_read_metric_tags(p->tables[s->table],
-                         series_tags(s->series, p->scratch.context->view->index), tags);
-    unsigned empty = 0;
+                         series_tags(s->series, p->arena->context->view->index), tags);
+    p->has_match[s->table] = true;
     for (unsigned tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-        empty |= tags[tag].size == 0 ? 1U << tag : 0;
-    }
-    unsigned listed = p->tested | ((empty & p->tested) != 0 ? 1U << METRIC_TAG_LABELS : 0);
-    struct group *g = &p->groups[s->table][empty & listed];
-    for (unsigned tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-        g->values[tag].arena = &p->scratch;
-        if ((listed >> tag & 1) != 0 && promql_map_get(&g->values[tag], tags[tag]) == NULL) {
-            promql_map_put(&g->values[tag], tags[tag])->value = g;
-            g->size += VALUE_SIZE_MIN + tags[tag].size;
-        }
-    }
-    if (g->size >= STATEMENT_VALUES_SIZE) {
-        flush_groups(p);
+        p->lacks_tag[s->table][tag] |= tags[tag].size == 0;
     }
 }
 
 static void plan_selector(struct planner *p, struct sql_list matchers)
 {
-    p->tested = 0;
-    for (uint32_t i = 0; i < matchers.count; i++) {
-        p->tested |= 1U << metric_tag_of(((const struct promql_matcher *)matchers.items[i])->name);
+    memset(p->has_match, 0, sizeof p->has_match);
+    memset(p->lacks_tag, 0, sizeof p->lacks_tag);
+    promql_search_in_passing(
+        &(struct promql_search){p->arena->context, matchers, p->period, add_series, p, NULL});
+    for (enum promql_table table = 0; table < PROMQL_TABLE_COUNT; table++) {
+        if (p->has_match[table]) {
+            add_statement(p, table, matchers);
+        }
     }
-    promql_search(
-        &(struct promql_search){p->scratch.context, matchers, p->period, add_series, p, NULL});
-    flush_groups(p);
 }
 
 void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
@@ -139,7 +132,7 @@ void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
     struct sql_context *c = x->arena->context;
     struct planner *p = sql_new(x->arena, 1, sizeof *p);
     p->out = out;
-    p->scratch.context = c;
+    p->arena = x->arena;
     struct sql_list selectors = promql_read_selectors(x, true);
     p->period.from_ms = promql_time_parameter(x, "start", -PROMQL_LIMIT_TIME_MS);
     p->period.to_ms = promql_time_parameter(x, "end", PROMQL_LIMIT_TIME_MS);
@@ -163,5 +156,4 @@ void promql_plan_deletes(struct promql_exchange *x, struct promql_deletes *out)
     for (uint32_t i = 0; i < selectors.count; i++) {
         plan_selector(p, *(const struct sql_list *)selectors.items[i]);
     }
-    sql_arena_deinit(&p->scratch);
 }

@@ -24,6 +24,7 @@ enum {
 };
 
 struct searcher {
+    bool keeps_series;
     const struct promql_search *search;
     enum promql_table table;
     /* Rules out series without rows in the period; also holds the table and its read view. */
@@ -211,7 +212,7 @@ static void examine(struct searcher *s, const struct series *series, uint32_t po
             return;
         }
     }
-    if (position != SERIES_GAPS_NO_POSITION || keep_ended(s, &found)) {
+    if (position != SERIES_GAPS_NO_POSITION || !s->keeps_series || keep_ended(s, &found)) {
         s->search->visit(s->search->self, &found);
     }
 }
@@ -476,10 +477,13 @@ static void search_table(struct searcher *s, const struct table *t)
     examine_all(s);
 }
 
-void promql_search(const struct promql_search *search)
+static void search_tables(const struct promql_search *search, bool keeps_series)
 {
     struct sql_context *c = search->context;
-    struct searcher s = {.search = search, .arena = {.context = c}, .scratch = {.context = c}};
+    struct searcher s = {.search = search,
+                         .keeps_series = keeps_series,
+                         .arena = {.context = c},
+                         .scratch = {.context = c}};
     struct sql_undo undo = {.release = release, .object = &s};
     sql_undo_push(&undo);
     for (uint32_t i = 0; i < search->matchers.count; i++) {
@@ -497,6 +501,16 @@ void promql_search(const struct promql_search *search)
     release(&s);
     sql_arena_deinit(&s.arena);
     sql_arena_deinit(&s.scratch);
+}
+
+void promql_search(const struct promql_search *search)
+{
+    search_tables(search, true);
+}
+
+void promql_search_in_passing(const struct promql_search *search)
+{
+    search_tables(search, false);
 }
 
 struct selection {

@@ -56,6 +56,8 @@ struct promql_search {
 
 /* Calls 'visit' for each matching series, one table after the other. */
 void promql_search(const struct promql_search *search);
+/* The same for a visitor that keeps no series. The ended ones then take no memory. */
+void promql_search_in_passing(const struct promql_search *search);
 /* Returns the matching series as a list of struct promql_stored. Series with equal labels form one
  * item, linked by 'twin'. */
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,

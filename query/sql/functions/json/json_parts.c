@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Functions that take json and jsonb values apart, or search them. */
+#include "sql/core/sql_guard.h"
 #include "sql/functions/json/sql_json_values.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/metrics/metric_labels.h"
 
 static bool type_of(struct sql_call *call)
 {
@@ -242,7 +244,23 @@ static const struct sql_column text_pair[] = {{"key", SQL_TEXT, -1}, {"value", S
     {prefix "_to_recordset source", type, {type}, recordset_source, .flags = SQL_RETURNS_SET}
 /* clang-format on */
 
+/* Reads a label from the tag 'labels' as PromQL does. Null: the tag is not valid. */
+static bool metric_label(struct sql_call *call)
+{
+    const struct bytes tags[METRIC_TAG_COUNT] = {[METRIC_TAG_LABELS] = *call->args[0].text};
+    struct metric_labels labels = {0};
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    bool ok = metric_labels_from_tags(&labels, tags, &e) == ERR_OK
+                  ? sql_return_text(call, metric_labels_get(&labels, *call->args[1].text))
+                  : sql_return_null(call);
+    metric_labels_deinit(&labels);
+    sql_guard_resume(was_paused);
+    return ok;
+}
+
 static const struct sql_function functions[] = {
+    {"metric label", SQL_TEXT, {SQL_TEXT, SQL_TEXT}, .call = metric_label},
     PARTS("json", SQL_JSON, json_pair),
     PARTS("jsonb", SQL_JSONB, jsonb_pair),
     {"json field", SQL_ANY, {SQL_ANY, SQL_TEXT}, .call = typed_field},

@@ -291,12 +291,17 @@ static const struct sql_function functions[] = {
     {"!~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .call = match_operator},
     {"~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, match_operator, .variant = SQL_REGEX_ANY_CASE},
     {"!~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, match_operator, .variant = SQL_REGEX_ANY_CASE},
-    /* For InfluxQL. The blank in the name keeps the function out of pg_proc. */
+    /* For InfluxQL and PromQL. A blank in its name keeps a function out of pg_proc. */
     {"matches re2",
      SQL_BOOL,
      {TWO},
      match_operator,
      .variant = SQL_REGEX_RE2 | SQL_REGEX_NEWLINE_STOPS},
+    {"matches whole re2",
+     SQL_BOOL,
+     {TWO},
+     match_operator,
+     .variant = SQL_REGEX_RE2 | SQL_REGEX_WHOLE},
     {"substring", SQL_TEXT, {TWO}, .call = substring_of_regex},
     {"substring", SQL_TEXT, {TWO, SQL_TEXT}, .call = substring_of_similar},
     WITH_FLAGS("regexp_like", SQL_BOOL, .call = regexp_like),

@@ -291,6 +291,11 @@ size_t sql_regex_group_named(const struct sql_regex *r, struct bytes name, size_
     return SQL_NOT_FOUND;
 }
 
+struct bytes sql_regex_pattern(const struct sql_regex *r)
+{
+    return buf_bytes(&r->pattern);
+}
+
 size_t sql_regex_group_count(const struct sql_regex *r)
 {
     return r->syntax.group_count;

@@ -50,6 +50,7 @@ struct sql_regex *sql_regex_of(struct sql_call *call, struct bytes pattern, unsi
 /* Compiles a pattern outside a function call. The result lives as long as the context. The pattern
  * must be valid UTF-8. */
 struct sql_regex *sql_regex_compile(struct sql_context *c, struct bytes pattern, unsigned options);
+struct bytes sql_regex_pattern(const struct sql_regex *r);
 size_t sql_regex_group_count(const struct sql_regex *r);
 /* The first group above 'after' that has this name, or SQL_NOT_FOUND. Only RE2 names groups. */
 size_t sql_regex_group_named(const struct sql_regex *r, struct bytes name, size_t after);
