@@ -11,7 +11,7 @@ import sys
 import time
 import unittest
 
-from harness import SKIPPED, SqlCluster, messages, take_programs, web
+from harness import FULL, SKIPPED, SqlCluster, messages, take_programs, web
 
 try:
     import psycopg
@@ -22,6 +22,7 @@ except ImportError:
 PROGRAMS = take_programs()
 PASSWORD = "long-enough"
 NOW = int(time.time())
+WOKEN = "tidemark_series_woken_total"
 COLUMNS = "time timestamptz(3) NOT NULL, job text NOT NULL, value float8"
 PLAIN = f"({COLUMNS}, PRIMARY KEY (time, job))"
 TABLES = [PLAIN, f"({COLUMNS} CHECK (value > 0), PRIMARY KEY (time, job))",
@@ -163,6 +164,38 @@ class Quotas(unittest.TestCase):
         self.nodes.wait("the removal of the series", lambda: self.shown() == "2|1|4|1|1|2")
         self.sql("INSERT INTO t VALUES (now(), 'd', '')")
 
+    def retire_all(self):
+        self.sql("SET CLUSTER SETTING ts.series.retire_after = '1d'")
+        self.sql("SET CLUSTER SETTING ts.series.retire_interval = '10ms'")
+        self.sql("SET CLUSTER SETTING ts.series.retire_min_count = 0")
+        self.nodes.wait("the retirement", lambda: self.sql("CHECKPOINT") and
+                        self.shown().split("|")[4] == "0")
+        self.sql("RESET CLUSTER SETTING ts.series.retire_min_count")
+        self.sql("RESET CLUSTER SETTING ts.series.retire_interval")
+
+    def test_ended_series_free_their_share_and_may_return(self):
+        self.limit(series=1000)
+        self.send_lines(range(1000)).check()
+        self.retire_all()
+        self.limit(series=1)
+        self.send_lines("a").check()
+        # The filter of the ended file takes some of so many new series for its own.
+        response = self.send_lines(["a", *range(999, 101000)])
+        self.assertEqual(response.status, 400, response.body)
+        self.assertEqual(self.counted(), 100000)
+        self.assertEqual(self.sql("SELECT count(*) FROM t").fetchone()[0], 1003)
+
+    def test_delete_series_wakes_few_ended_series(self):
+        self.send_samples(map(str, range(4000))).check()
+        self.retire_all()
+        self.limit(series=1)
+        before = web.metrics(self.nodes.https[self.node], headers=self.login)
+        self.post(f"/prometheus/{self.database}/api/v1/admin/tsdb/delete_series", "",
+                  **{"match[]": 'm{job=~".*[1-9]"}'}).check()
+        self.assertEqual(self.sql("SELECT count(*) FROM samples").fetchone()[0], 400)
+        after = web.metrics(self.nodes.https[self.node], headers=self.login)
+        self.assertLessEqual(after[WOKEN] - before[WOKEN], 1024)
+
     def test_only_an_admin_changes_a_quota(self):
         self.limit(series=5)
         self.assertRaises(psycopg.errors.InvalidParameterValue, self.limit, series="'many'")
@@ -194,6 +227,19 @@ class Quotas(unittest.TestCase):
             other.psql(f"DROP DATABASE {self.database} CASCADE")
             load()
             self.assertEqual(self.shown(other), "1|1|3|3|2|2")
+
+    @unittest.skipUnless(FULL, "it creates 65,536 tables")
+    def test_all_senders_get_400_at_the_limit_on_tables(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, password=PASSWORD))
+        self.node, self.database = 0, "flood"
+        self.nodes.psql("CREATE DATABASE flood")
+        for first in range(0, 65536, 1024):
+            self.post("/write", "".join(f"t{first + i} v=1\n" for i in range(1024))).check()
+        self.database = "defaultdb"
+        for response in self.send_lines("a"), self.send_samples("a"):
+            self.assertEqual(response.status, 400)
+            self.assertIn(b"SHOW QUOTAS", response.body)
+        self.assertEqual(self.shown(database="flood").split("|")[0], "65536")
 
 
 if __name__ == "__main__":

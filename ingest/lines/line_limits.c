@@ -87,8 +87,8 @@ void line_limits_keep(struct line_limits *r)
 enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
 {
     if (r->taken.tables == r->left.tables) {
-        return err_set(e, ERR_FULL, "the limit on tables is reached (%zu)",
-                       catalog_limits(r->catalog).tables);
+        return err_set(e, ERR_FULL, "the limit on tables is reached (%zu)%s",
+                       catalog_limits(r->catalog).tables, catalog_limits_advice(r->catalog));
     }
     if (quota_meter_check(&r->quotas[QUOTA_TABLES], r->kept.tables + r->taken.tables + 1, e) !=
         ERR_OK) {
@@ -102,8 +102,8 @@ enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
 {
     if (r->taken.columns == r->left.columns) {
         return err_set(e, ERR_FULL,
-                       "the limit on the columns and tags of all tables is reached (%zu)",
-                       catalog_limits(r->catalog).columns);
+                       "the limit on the columns and tags of all tables is reached (%zu)%s",
+                       catalog_limits(r->catalog).columns, catalog_limits_advice(r->catalog));
     }
     size_t more = r->kept.columns + r->taken.columns + 1;
     if (quota_meter_check(&r->quotas[QUOTA_COLUMNS], more, e) != ERR_OK) {
@@ -146,6 +146,9 @@ static bool is_known(struct line_limits *r, const struct row_draft *d, const str
         return false;
     }
     struct bytes key = buf_bytes(&r->key);
+    if (r->series_limits.distrusts_filters && r->series_limits.budget_reached == 0) {
+        return series_set_find(d->table->series, series_key_hash(key), key) != NULL;
+    }
     return series_set_may_have(d->table->series, series_key_hash(key), key);
 }
 

@@ -33,10 +33,11 @@
 #include "node/ingest/ingest_internal.h"
 #include "node/member/commit/member_propose.h"
 #include "node/service/service_account.h"
+#include "proto/cluster_version.h"
 #include "proto/influx/line_protocol.h"
 #include "tsdb/access/access.h"
 #include "tsdb/apply/loss_account.h"
-#include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"
@@ -102,7 +103,9 @@ static void load_catalog_and_settings(struct ingest *in, struct tsdb *db)
     in->options.create = tsdb_setting_value(db, SETTING_KEY_LINES_AUTO_CREATE) != 0;
     in->fails_for_expired = tsdb_setting_value(db, SETTING_KEY_LINES_PARTIAL_WRITE_ON_EXPIRED) != 0;
     in->options.doubts = in->request.doubts;
+    bool distrusts_filters = in->options.series_limits.distrusts_filters;
     in->options.series_limits = tsdb_series_limits(db);
+    in->options.series_limits.distrusts_filters = distrusts_filters;
     in->options.future = future_rule_now(db, io_wall_us(in->call.service->io));
     in->options.overlap =
         (struct overlap_rule){(enum dedup_rule)tsdb_setting_value(db, SETTING_KEY_DEDUP_RULE),
@@ -297,7 +300,11 @@ static enum ingest_state change_catalog(struct ingest *in)
 
 static enum ingest_state recovery_for(const struct ingest *in, const struct member_reply *reply)
 {
-    if (is_outdated(reply->code)) {
+    /* Another parse finds the lines of the new series, so that only those are refused. */
+    bool may_divide = series_limits_is_refusal(reply->text) &&
+                      !in->options.series_limits.distrusts_filters &&
+                      catalog_cluster_version(in->catalog) >= CLUSTER_VERSION_5;
+    if (is_outdated(reply->code) || may_divide) {
         return CATCHING_UP;
     }
     bool lacks_cold_rows = reply->code == ERR_UNAVAILABLE && reply->result.cold;
@@ -312,6 +319,8 @@ static enum ingest_state end_write(struct ingest *in)
         return SUSPENDED;
     }
     if (in->err.code != ERR_OK) {
+        in->options.series_limits.distrusts_filters |=
+            quota_is_refusal(in->err.text) || series_limits_is_refusal(in->err.text);
         return in->recovery == FAILING ? FAILING : defer(in, in->recovery);
     }
     size_t count = 0;
@@ -424,6 +433,7 @@ static enum ingest_state end_batch(struct ingest *in)
     keep_spans(in);
     in->options.end = 0;
     in->catch_up_count = 0;
+    in->options.series_limits.distrusts_filters = false;
     if (in->request.protocol->progress != NULL && in->span_count == 0 && call_is_open(&in->call)) {
         in->request.protocol->progress(in->request.state, in->options.before.size,
                                        in->options.before.lines);

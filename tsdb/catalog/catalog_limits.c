@@ -10,6 +10,18 @@
 /* Bytes of memory. Those of a table include the smallest indexes of its series. */
 enum { TABLE_SIZE = 6144, COLUMN_SIZE = 384 };
 
+#define ADVICE "; SHOW QUOTAS tells an admin which database has them"
+
+const char *catalog_limits_advice(const struct catalog *c)
+{
+    return c->cluster_version >= CLUSTER_VERSION_5 ? ADVICE : "";
+}
+
+bool catalog_limits_is_refusal(const char *text)
+{
+    return strstr(text, ADVICE) != NULL;
+}
+
 struct catalog_share catalog_limits(const struct catalog *c)
 {
     return c->cluster_version >= CLUSTER_VERSION_5
@@ -30,14 +42,15 @@ enum err_code catalog_check_totals(const struct catalog *c, const struct table *
         return ERR_OK;
     }
     if (catalog_totals(c).tables >= max.tables) {
-        return err_set(e, ERR_FULL, "there are %zu tables, no more are allowed", max.tables);
+        return err_set(e, ERR_FULL, "there are %zu tables, no more are allowed%s", max.tables,
+                       catalog_limits_advice(c));
     }
     size_t columns = c->column_count + added->column_count + added->tag_count;
     if (columns > max.columns) {
         return err_set(e, ERR_FULL,
                        "all tables together would have %zu columns and tags, at most %zu are "
-                       "allowed",
-                       columns, max.columns);
+                       "allowed%s",
+                       columns, max.columns, catalog_limits_advice(c));
     }
     return c->declared_size + added->declared.size <= CATALOG_DECLARATIONS_SIZE_MAX
                ? ERR_OK
@@ -58,6 +71,6 @@ enum err_code catalog_check_memory(struct catalog_share totals, uint64_t series_
     }
     return err_set(e, ERR_FULL,
                    "cannot add tables or columns: they fill the %" PRIu64
-                   " MiB that a voter has for them: drop some, or add memory",
+                   " MiB that a voter has for them: drop some, or add memory" ADVICE,
                    size_max / LIMIT_MIB);
 }

@@ -24,6 +24,9 @@ struct series_limits {
     uint64_t budget;
     struct series_usage used;
     bool has_used;
+    /* A writer sets this after a refusal. The filter of an ended file may have taken a new series for
+     * an ended one, and the refused write has woken those that are. */
+    bool distrusts_filters;
     /* series_largest_table(), for a caller that expects many refusals; NULL: each one searches. */
     const struct table *largest;
 };

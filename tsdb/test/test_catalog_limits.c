@@ -33,7 +33,9 @@ TEST(catalog_limits, cluster_version_5_has_65536_tables)
     EXPECT_STR(e.text, "there are 4096 tables, no more are allowed");
     c->cluster_version = CLUSTER_VERSION_5;
     fill(c, &e);
-    EXPECT_STR(e.text, "there are 65536 tables, no more are allowed");
+    EXPECT_STR(e.text, "there are 65536 tables, no more are allowed; SHOW QUOTAS tells an admin "
+                       "which database has them");
+    EXPECT(catalog_limits_is_refusal(e.text));
     struct buf encoded = {0};
     catalog_encode(c, &encoded);
     catalog_unref(c);
