@@ -63,6 +63,11 @@ class Spills:
                         self.with_rows[name] += 1
                         self.spilled[name] += "spilled=" in found[3]
 
+    def add(self, other):
+        self.plans += other.plans
+        self.with_rows += other.with_rows
+        self.spilled += other.spilled
+
     def problem(self):
         """A sort always spills. Some aggregates and joins stream, and so hold no rows."""
         if self.spilled["Sort"] < self.with_rows["Sort"]:

@@ -4,13 +4,16 @@
 import dataclasses
 import datetime
 import json
+import re
+import urllib.parse
 
+import answers
 import history
 from column_types import ticks
-from harness import messages
+from harness import messages, web
 from runner import Difference
 from shapes import COLUMN, PRIMARY, TIME, Column, Shape, names
-from steps import Connect
+from steps import Connect, Write
 from tables import literal
 
 ROUNDS = 12
@@ -85,6 +88,90 @@ def write_samples(h, shape, definition=""):
                     f"INSERT INTO samples ({names(columns)}) VALUES {values}")]
 
 
+@dataclasses.dataclass
+class DeleteSeries:
+    parameters: dict
+    condition: str
+    node: int
+
+    def play(self, run):
+        def attempt():
+            response = web.post(run.cluster.https[self.node],
+                                f"/prometheus/{run.database}/api/v1/admin/tsdb/delete_series",
+                                urllib.parse.urlencode(self.parameters), web.FORM)
+            if response.status not in (204, 503):
+                raise Difference(f"status {response.status}", response.body)
+            return response.status == 204
+
+        run.end_transaction()
+        # SQL may have written labels that are not valid, for which the request fails.
+        valid = ", ".join(map(literal, TAGS["labels"]))
+        Write(f"DELETE FROM samples WHERE labels NOT IN ({valid})", "samples").play(run)
+        run.outcomes["samples of delete_series"] += run.oracle.connection.execute(
+            f"DELETE FROM samples WHERE {self.condition}").rowcount
+        run.connect(self.node).close()
+        run.cluster.wait("the answer to delete_series", attempt)
+        run.changed("samples")
+
+    def __str__(self):
+        return f"-- delete_series on n{self.node + 1}: {self.parameters}"
+
+
+def matcher(h, name, operators):
+    """In PromQL and in SQL."""
+    values = [value or "" for value in TAGS.get(name) or [each.get(name) for each in LABELS]]
+    label = name if name in TAGS else f"labels::jsonb ->> '{name}'"
+    operator, value = h.rng.choice(operators), h.rng.choice(values)
+    pattern = re.escape(value)
+    if "~" in operator:
+        pattern = value = h.rng.choice([f"{pattern}|x", ".+", f"{value[:1]}.*", ".*[1pe]"])
+    return (f"{name}{operator}{json.dumps(value)}",
+            f"coalesce({label}, '') {'!' * ('!' in operator)}~ {literal(f'^({pattern})$')}")
+
+
+def delete_series(h, shape):
+    if [column.name for column in shape.columns] != COLUMNS:
+        return []
+    tests = [matcher(h, "__name__", ["=", "=~"])]
+    tests += [matcher(h, name, ["=", "!=", "=~", "!~"])
+              for name in h.rng.sample(["job", "instance", "a", "b"], h.rng.randint(0, 2))]
+    matchers, conditions = map(list, zip(*tests))
+    parameters = {"match[]": f"{{{','.join(matchers)}}}"}
+    for name, operator, time in zip(("start", "end"), (">=", "<="),
+                                    sorted(h.rng.sample(h.times, 2))):
+        if h.chance(0.3):
+            parameters[name] = ticks(time.replace(microsecond=0), 3) // 1000
+            conditions.append(f"time {operator} to_timestamp({parameters[name]})")
+    return [DeleteSeries(parameters, " AND ".join(conditions), h.node())]
+
+
+@dataclasses.dataclass
+class AtQuota:
+    """At a quota of one series, the stored series take rows, even the ended ones. Two new ones are
+    refused."""
+
+    def play(self, run):
+        run.end_transaction()
+        run.succeed(run.own, f"ALTER DATABASE {run.database} SET max_series = 1")
+        tags = ", ".join(TAGS)
+        Write(f"INSERT INTO samples (time, value, {tags}) SELECT max(time) + interval '1 minute',"
+              f" 1, {tags} FROM samples GROUP BY {tags}", "samples").play(run)
+        answer = answers.ask(run.own, "INSERT INTO samples (time, __name__)"
+                                      " VALUES (now(), 'over'), (now(), 'quota')")
+        if answer.error != "54000":
+            raise Difference("a write beyond the quota", answer)
+        run.succeed(run.own, f"ALTER DATABASE {run.database} RESET max_series")
+        run.outcomes["writes at a quota"] += 1
+        run.changed("samples")
+
+    def __str__(self):
+        return "-- with max_series = 1: a row for each series, and two new series"
+
+
+def at_quota(_, shape):
+    return [AtQuota()] * ([column.name for column in shape.columns] == COLUMNS)
+
+
 STEPS = [*history.ANYWHERE, (70, write_samples), (8, history.transaction), (2, history.setting)]
 
 
@@ -100,4 +187,5 @@ def steps_of(seed, _oracle):
     h.shapes.append(shape)
     for _ in range(ROUNDS):
         steps += h.pick(STEPS)(h, shape)
+        steps += h.pick([(3, delete_series), (1, at_quota)])(h, shape) if h.chance(0.25) else []
     return steps

@@ -21,6 +21,7 @@ except ModuleNotFoundError as missing:
     sys.exit(SKIPPED)
 import frozen.history  # noqa: E402
 import history  # noqa: E402
+import jobs  # noqa: E402
 import keeping  # noqa: E402
 import metric_writes  # noqa: E402
 import modes  # noqa: E402
@@ -68,6 +69,8 @@ def parse_arguments():
     parser.add_argument("--tier", action="store_true",
                         help="move parts to a real S3 server on loopback")
     parser.add_argument("--ended", action="store_true", help="retire series at every chance")
+    parser.add_argument("--jobs", type=int, default=1,
+                        help="divide the seeds among this many processes with their own servers")
     parser.add_argument("--seconds", type=float, default=float("inf"),
                         help="start no seed after this time, unless TIDEMARK_ROUNDS=full")
     parser.add_argument("--failures", type=int, default=1, help="stop after this many (1)")
@@ -91,14 +94,22 @@ def printed(seed, steps):
 
 
 class Test:
-    def __init__(self, arguments, servers):
+    def __init__(self, arguments, servers, seeds):
         self.arguments, self.servers = arguments, servers
-        self.seeds = collections.deque(range(arguments.first, arguments.first + arguments.seeds))
+        self.seeds = collections.deque(seeds)
+        self.spills = servers.spills
         self.families = ([arguments.only] if arguments.only else
                          VIEW_FAMILIES if arguments.views else list(FAMILIES))
         self.options = SHORT_VIEWS if arguments.views else {}
         self.outcomes, self.kinds = collections.Counter(), collections.Counter()
         self.passed = self.failures = 0
+
+    def add(self, other):
+        self.outcomes += other.outcomes
+        self.kinds += other.kinds
+        self.passed += other.passed
+        self.failures += other.failures
+        self.spills.add(other.spills)
 
     def goes_on(self):
         in_time = time.monotonic() < self.arguments.deadline or not self.outcomes
@@ -171,6 +182,17 @@ class Test:
                     for family in self.families for name in EVIDENCE.get(family, [])))
 
 
+def play(arguments, seeds):
+    with Servers(arguments.programs, arguments.mode) as servers:
+        servers.store_flags = tiering.start_store(servers) if arguments.tier else []
+        servers.start_postgres()
+        test = Test(arguments, servers, seeds)
+        while test.goes_on():
+            test.play_batch()
+    test.servers = None  # the rest can go to another process
+    return test
+
+
 def main():
     logging.getLogger("psycopg").setLevel(logging.ERROR)  # it warns of each refused executemany()
     arguments = parse_arguments()
@@ -180,17 +202,17 @@ def main():
     if reason := arguments.tier and s3_server.missing():
         print(f"skipped: {reason}")
         return SKIPPED
-    with Servers(arguments.programs, arguments.mode) as servers:
-        servers.store_flags = tiering.start_store(servers) if arguments.tier else []
-        servers.start_postgres()
-        test = Test(arguments, servers)
-        while test.goes_on():
-            test.play_batch()
+    count = min(arguments.jobs, arguments.seeds)
+    starts = [arguments.first + arguments.seeds * i // count for i in range(count + 1)]
+    test, *others = jobs.side_by_side(lambda seeds: play(arguments, seeds),
+                                      list(map(range, starts, starts[1:])))
+    for other in others:
+        test.add(other)
     if arguments.statistics:
         test.print_statistics()
     print(f"{test.passed} seeds passed, {test.failures} failed: {dict(test.outcomes)};"
-          f" {servers.spills}")
-    if problem := servers.spills.problem() or (
+          f" {test.spills}")
+    if problem := test.spills.problem() or (
             arguments.ended and retiring.problem(test.outcomes)) or (
             arguments.tier and tiering.problem(test.outcomes, test.families)):
         print(f"FAILED: {problem}")

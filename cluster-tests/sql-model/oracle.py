@@ -71,11 +71,25 @@ CREATE TRIGGER inserting BEFORE INSERT ON {table} FOR EACH ROW EXECUTE FUNCTION 
 CREATE TRIGGER changed AFTER DELETE {or_update} ON {table} FOR EACH ROW
     WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION {table}_rules();
 """
-DESCRIPTION = """
-SELECT attnum, attname, col_description(attrelid, attnum), attnotnull,
-       coalesce(obj_description(attrelid, 'pg_class'), '')
-FROM pg_attribute WHERE attrelid = to_regclass(%s) AND attnum > 0 AND NOT attisdropped ORDER BY 1
+# The queries that follow every step. A function keeps their plans.
+FUNCTIONS = """
+CREATE FUNCTION public.description_of(relation oid)
+RETURNS TABLE (number int2, name name, role text, not_null bool, traits text) LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan AS $$ BEGIN RETURN QUERY
+    SELECT attnum, attname, c.description, attnotnull, coalesce(t.description, '')
+    FROM pg_attribute LEFT JOIN pg_description c ON (c.objoid, c.objsubid) = (relation, attnum)
+                      LEFT JOIN pg_description t ON (t.objoid, t.objsubid) = (relation, 0)
+    WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped ORDER BY 1;
+END $$;
+CREATE FUNCTION public.names_of(kind "char") RETURNS SETOF name LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan AS $$ DECLARE own oid := to_regnamespace('model'); BEGIN
+    RETURN QUERY SELECT relname FROM pg_class WHERE relnamespace = own AND relkind = kind
+    ORDER BY 1;
+END $$
 """
+DESCRIPTION = "SELECT * FROM description_of(to_regclass(%s))"
+# Without autovacuum, each history would leave the catalog slower.
+VACUUM = "VACUUM pg_class, pg_attribute, pg_constraint, pg_depend, pg_index, pg_trigger"
 
 
 @dataclasses.dataclass
@@ -133,6 +147,7 @@ class Oracle:
         self.lasting = []  # the definitions of the open transaction that survive a rollback
         connection.execute("ROLLBACK")
         connection.execute(SCHEMA)
+        connection.execute(VACUUM)
 
     def connect(self):
         """A second session, the caller's."""
@@ -147,9 +162,7 @@ class Oracle:
     def names(self, relkind):
         if self.status() == "INERROR":
             return []
-        return [name for name, in self.connection.execute(
-            "SELECT relname FROM pg_class WHERE relnamespace = 'model'::regnamespace"
-            f" AND relkind = '{relkind}' ORDER BY 1")]
+        return [name for name, in self.connection.execute(f"SELECT names_of('{relkind}')")]
 
     def table_names(self):
         return self.names("r")

@@ -6,6 +6,7 @@ import random
 
 from harness import web
 from history import NODES
+from steps import Setting
 
 SETTINGS = {"retire_min_count": "0", "retire_interval": "10ms", "retire_after": "1ms",
             "per_file": "8"}
@@ -21,8 +22,9 @@ class Retire:
 
     def play(self, run):
         with run.connect(self.node) as connection:
-            for name, value in SETTINGS.items():
+            for name, value in () if run.servers.retires else SETTINGS.items():
                 run.succeed(connection, f"SET CLUSTER SETTING ts.series.{name} = '{value}'")
+            run.servers.retires = True
             for _ in range(CHECKPOINTS_MAX):
                 run.succeed(connection, "CHECKPOINT")
                 metrics = web.metrics(run.cluster.https[self.node])
@@ -39,6 +41,8 @@ class Retire:
 
 def with_retiring(seed, family, steps):
     rng = random.Random(f"retiring {seed} {family}")
+    if family in ("series", "rollups", "metrics") and rng.random() < 0.5:
+        yield Setting("xact_logged_delete_rows", "2")  # only a range names series by their ids
     for step in steps:
         yield step
         if rng.random() < RETIRING_SHARE:

@@ -21,7 +21,7 @@ from expressions import ZONES
 from history import NODES
 from harness.login_client import Grpc
 from harness import WAIT_SECONDS, Failure, SqlCluster, web
-from oracle import Oracle
+from oracle import FUNCTIONS, Oracle
 from steps import Control
 
 FLAGS = ["--wal-segment-size=4MiB"]
@@ -120,6 +120,7 @@ class Servers(contextlib.ExitStack):
         self.numbers = itertools.count(1)
         self.cluster = self.postgres = None
         self.changed_settings = set()
+        self.retires = False  # the cluster has the settings of retiring.py
         self.store_flags, self.tier_counts, self.proxy = [], {}, None  # see tiering.py
         self.cluster_stack = self.enter_context(contextlib.ExitStack())
 
@@ -127,6 +128,7 @@ class Servers(contextlib.ExitStack):
         server = self.enter_context(postgres.Postgres(ORACLE_SETTINGS))
         self.postgres = self.enter_context(contextlib.closing(answers.connect(server.dsn)))
         self.postgres.execute(answers.POSTGRES_FUNCTIONS)
+        self.postgres.execute(FUNCTIONS)
 
     def replace_cluster(self):
         self.cluster_stack.close()
@@ -142,7 +144,7 @@ class Servers(contextlib.ExitStack):
             succeed(connection, f"SELECT pg_create_logical_replication_slot('{SLOT}', 'json')")
             if self.store_flags:
                 succeed(connection, "SET CLUSTER SETTING ts.tier.cold_after = '1s'")
-        self.changed_settings, self.tier_counts = set(), {}
+        self.changed_settings, self.tier_counts, self.retires = set(), {}, False
 
     @contextlib.contextmanager
     def watched(self):
@@ -170,6 +172,7 @@ class Run:
         self.oracle = Oracle(servers.postgres)
         self.oracle.connection.execute(f"SET TIME ZONE '{self.zone}'")
         self.ledger = None  # see frozen/ledger.py
+        self.kept, self.lost = None, set()  # see mistakes.py
         self.own, self.node = None, 0
         self.unverified = set()
         self.outcomes = collections.Counter()
@@ -278,15 +281,15 @@ class Run:
             raise Difference(kind, found)
 
     def helper_threads(self):
-        is_parallel = (self.servers.mode or NODE_MODES[self.node]) == "parallel"
-        return modes.helper_threads(self.cluster, self.node) if is_parallel else 0
+        """Reading the metrics is slow, and only the mode parallel checks this number."""
+        return modes.helper_threads(self.cluster, self.node) if self.mode == "parallel" else 0
 
     def compare_query(self, text, ordered):
         expected = answers.ask(self.oracle.connection, answers.dialect(text, postgres=True))
         threads = self.helper_threads()
         own = answers.ask(self.own, answers.dialect(text, postgres=False))
         self.outcomes["parallel queries"] += self.helper_threads() > threads
-        if not self.outcomes["histories beside a paged index"]:
+        if self.family == "relational" and not self.outcomes["histories beside a paged index"]:
             self.outcomes["histories beside a paged index"] += modes.has_paged_index(
                 self.cluster, self.node)
         if found := answers.difference(own, expected, ordered):
@@ -380,7 +383,7 @@ class Run:
         if self.has_failed and (setting := self.oracle.setting_of(self.oracle.names("S"))):
             succeed(self.own, setting)  # a failed statement may have used up other values
         self.has_failed = False
-        for name in sorted(self.unverified):
+        for name in sorted(self.unverified - self.lost):
             if table := self.oracle.table(name):
                 self.oracle.settle_tags(table, lambda where: succeed(
                     self.own, f"SELECT 1 FROM {name} WHERE {where} LIMIT 1").rows)
