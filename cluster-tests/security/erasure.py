@@ -221,6 +221,30 @@ class Ended(Case):
             values.remove(value)
         self.assertEqual(self.sql("SELECT count(*), max(mail) FROM r").strip(), f"401|{kept}")
 
+    def test_the_buckets_of_ended_series_go(self):
+        self.start(1)
+        key = secret()
+        self.sql("SET CLUSTER SETTING ts.series.retire_min_count = 0",
+                 "SET CLUSTER SETTING ts.series.retire_interval = '10ms'",
+                 "SET CLUSTER SETTING ts.series.retire_after = '1ms'", f"""
+            CREATE TABLE r {REPLACING};
+            INSERT INTO r (ts, who) SELECT '2020-01-01', 'w' || i FROM generate_series(1, 300) i;
+            INSERT INTO r (ts, who) VALUES (to_timestamp(1), '{key}');""", """
+            CREATE MATERIALIZED VIEW days AS
+                SELECT time_bucket('1 day', ts), who, count(*) AS n FROM r GROUP BY 1, 2""",
+                 "REFRESH MATERIALIZED VIEW days")
+
+        def have_ended():
+            self.sql("CHECKPOINT")
+            return web.metrics(self.nodes.https[self.node])["tidemark_series_memory_bytes"] == 0
+
+        self.nodes.wait("the retirement", have_ended)
+        self.sql("DELETE FROM r WHERE ts < '2000-01-01'")
+        self.assert_stored([key], "/tsdb/part-")
+        self.assertEqual(self.erase(), "")
+        self.assert_gone([key])
+        self.assertEqual(self.sql("SELECT sum(n) FROM days").strip(), "300")
+
 
 class Standalone(Case):
     def test_every_kind_of_value_goes(self):

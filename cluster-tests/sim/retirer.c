@@ -9,6 +9,7 @@
 #include "proto/write_builder.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/scan.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/state/db.h"
 
 #include <inttypes.h>
@@ -262,6 +263,21 @@ static void check_times(struct node *n, const struct tsdb_view *v, const struct 
     row_merge_close(merge);
 }
 
+/* Rule Y9: a lookup by the source series finds each twin that the pages of the files have. */
+static void check_twins(struct node *n, const struct tsdb_view *v, const struct table *store)
+{
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, store, series_all());
+    for (const struct series *s; (s = ended_scan_next(&scan)) != NULL;) {
+        struct twin_room room;
+        const struct series *found = rollup_twin_find(store, twin_source_id(s->key), &room);
+        if (found == NULL || found->id != s->id || found->index_created != s->index_created) {
+            world_fail(n->world, "%s: a series has lost its twin in %s", n->name, store->name);
+        }
+    }
+    (void)!ended_scan_end(&scan, NULL);
+}
+
 void retirer_check_step(struct node *n)
 {
     struct retirer *r = n->world->retirer;
@@ -276,10 +292,13 @@ void retirer_check_step(struct node *n)
     r->woken[n->number] = db->series_woken;
     struct tsdb_view *v = tsdb_view_pin(db);
     for (size_t i = 0; i < catalog_table_count(v->version->catalog); i++) {
-        const struct table *t = catalog_table(v->version->catalog, i);
+        const struct table *t = catalog_stored_table(v->version->catalog, i);
         if (series_set_ended(t->series) != NULL) {
             check_keys(n, v, t);
             check_times(n, v, t);
+        }
+        if (t->is_store) {
+            check_twins(n, v, t);
         }
     }
     tsdb_view_unpin(v);

@@ -11,7 +11,7 @@ void retirer_open(struct world *w, bool on);
 void retirer_close(struct world *w);
 void retirer_run(struct world *w);
 uint64_t retirer_next_us(const struct world *w);
-/* After each checkpoint: no key has two series, and each record's times cover its local rows. */
+/* After each checkpoint: no key has two series, each twin is found, and each record's times cover its local rows. */
 void retirer_check_step(struct node *n);
 /* Each row of the ledger is found by a scan of its own time, and no deleted row is. */
 void retirer_check_end(struct world *w);

@@ -213,6 +213,7 @@ unsigned world_weaken_state_named(const char *name)
         {"ended-merge-pause", ENDED_WEAKEN_MERGE_PAUSE},
         {"ended-deletes", ENDED_WEAKEN_DELETES},
         {"ended-bounds", ENDED_WEAKEN_BOUNDS},
+        {"ended-twins", ENDED_WEAKEN_TWINS},
     };
     return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }

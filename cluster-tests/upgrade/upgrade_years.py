@@ -161,8 +161,7 @@ class Upgrade(unittest.TestCase):
 
         self.await_cost("parts", before["parts"] - 0.9 * self.dropped_size)
         self.await_cost("checkpoint", before["checkpoint"] / 4)
-        # The series of the view stay in memory.
-        self.await_cost("series", before["series"] / 2)
+        self.await_cost("series", before["series"] / 4)
         self.assertGreaterEqual(min(self.metric("series_ended")), SERIES - PODS * METRICS)
         self.assertEqual(self.metric("series"), series)
         self.check(5)

@@ -38,6 +38,9 @@ void ended_filter_add(uint8_t *filter, size_t size, uint64_t hash)
 
 bool ended_head_may_have(const struct ended_head *h, uint64_t hash)
 {
+    if (h->filter.size == 0) {
+        return true;
+    }
     const uint8_t *block = h->filter.data + block_of(h->filter.size, hash);
     unsigned all = 1; /* without a branch, the cache misses of several files overlap */
     for (unsigned i = 0; i < FILTER_PROBES; i++) {
@@ -77,13 +80,17 @@ struct ended_head *ended_head_open(uint64_t number, struct bytes encoded)
     h->bounds.time_last = (int64_t)cursor_u64(&in);
     h->dropped_tags = cursor_varint(&in);
     h->filter = cursor_blob(&in);
+    if (h->filter.size == 0 && !twin_index_init(&h->twins, cursor_blob(&in))) {
+        in.bad = true;
+    }
     h->ids = cursor_blob(&in);
     size_t key_count = 0;
     for (size_t capacity = 0; in.size > 0 && !in.bad; key_count++) {
         h->keys = mem_grow(h->keys, &capacity, key_count + 1, sizeof *h->keys);
         h->keys[key_count] = cursor_blob(&in);
     }
-    if (in.bad || key_count < 2 || !count_ids(h) || h->filter.size != ended_filter_size(h->count)) {
+    if (in.bad || key_count < 2 || !count_ids(h) ||
+        (h->filter.size != ended_filter_size(h->count) && h->twins.count != h->count)) {
         ended_head_unref(h);
         return NULL;
     }
@@ -94,6 +101,7 @@ struct ended_head *ended_head_open(uint64_t number, struct bytes encoded)
 void ended_head_unref(struct ended_head *h)
 {
     if (h != NULL && atomic_fetch_sub(&h->references, 1) == 1) {
+        twin_index_deinit(&h->twins);
         mem_free(h->keys);
         mem_free(h);
     }

@@ -6,10 +6,14 @@
  *   ids:   (4 * distance from the id before + VGroup) varint ...
  *
  * The filter is a Bloom filter of the keys' hashes. The keys are the first of each page, and then
- * the last of the file. A set is immutable once a series set owns it. Any thread. */
+ * the last of the file. The file of a materialized view has an empty filter, and after it a blob
+ * with the index of its twins (twin_index.h).
+ *
+ * A set is immutable once a series set owns it. Any thread. */
 #ifndef TIDEMARK_TSDB_CATALOG_ENDED_SET_H
 #define TIDEMARK_TSDB_CATALOG_ENDED_SET_H
 
+#include "tsdb/catalog/twin_index.h"
 #include "tsdb/core/id_list.h"
 
 #include <stdatomic.h>
@@ -27,7 +31,7 @@ enum ended_weaken {
     ENDED_WEAKEN_MERGE_PAUSE = 1 << 27, /* Y6: series retire while a merge goes on */
     ENDED_WEAKEN_DELETES = 1 << 28,     /* Y7: a delete by filter sees only active series */
     ENDED_WEAKEN_BOUNDS = 1 << 29,      /* Y8: time bounds cover only local rows */
-
+    ENDED_WEAKEN_TWINS = 1 << 30,       /* Y9: only twins in memory are found */
 };
 
 static inline bool ended_is_weakened(unsigned weaken, enum ended_weaken rule)
@@ -56,6 +60,7 @@ struct ended_head {
     struct ended_bounds bounds;
     uint64_t dropped_tags; /* how many tags the table had dropped when the file was made */
     struct bytes filter;
+    struct twin_index twins;
     struct bytes ids;
     struct bytes *keys; /* page_count + 1 */
     size_t page_count;

@@ -14,6 +14,7 @@
 #include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_store.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/rollup/rollup_words.h"
 
 /* --- the watermark --- */
@@ -256,13 +257,15 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
     struct cursor in = cursor_of(r->body);
     for (struct bytes key; rollup_change_next_key(&in, &key); has_keys = true) {
         const struct series *s = series_set_find(r->source->series, series_key_hash(key), key);
-        const struct series *twin = s != NULL ? rollup_twin(r->view->store, s->id) : NULL;
+        struct twin_room room;
+        const struct series *twin =
+            s != NULL ? rollup_twin_find(r->view->store, s->id, &room) : NULL;
         if (twin != NULL) {
             store_change_remove(c, twin, range);
         }
     }
-    for (size_t i = 0; !has_keys && i < series_set_count(r->view->series); i++) {
-        store_change_remove(c, series_set_at(r->view->series, i), range);
+    if (!has_keys) {
+        store_change_remove_all(c, range);
     }
     rollups_mark_stacked(all, r->view->id,
                          rollup_mark_of_all(c->db, c->index, range.first, range.last));
@@ -276,7 +279,9 @@ static void discard_dirty(const struct request *r, struct store_change *c,
     struct cursor in = cursor_of(r->body);
     for (struct bytes key; rollup_change_next_key(&in, &key);) {
         const struct series *s = series_set_find(r->source->series, series_key_hash(key), key);
-        const struct series *twin = s != NULL ? rollup_twin(r->view->store, s->id) : NULL;
+        struct twin_room room;
+        const struct series *twin =
+            s != NULL ? rollup_twin_find(r->view->store, s->id, &room) : NULL;
         if (twin == NULL) {
             continue;
         }
@@ -315,17 +320,13 @@ static const struct series *make_series(const struct request *r, struct store_ch
 /* Removes the stored buckets that a load is about to freeze. A refresh may have computed them from
  * the imported rows before the load. They would bring back data that the exported view had deleted
  * or never counted. */
-static void remove_computed(const struct request *r, struct store_change *c,
-                            const struct rollup_state *s, int64_t frozen)
+static void remove_computed(struct store_change *c, const struct rollup_state *s, int64_t frozen)
 {
     if (frozen <= s->frozen ||
         catalog_cluster_version(c->db->versions.current->catalog) < CLUSTER_VERSION_4) {
         return;
     }
-    for (size_t i = 0; i < series_set_count(r->view->series); i++) {
-        store_change_remove(c, series_set_at(r->view->series, i),
-                            (struct time_range){s->frozen, frozen - 1});
-    }
+    store_change_remove_all(c, (struct time_range){s->frozen, frozen - 1});
 }
 
 /* Loads exported buckets. Buckets whose rows have expired since the export are frozen too, unless
@@ -348,7 +349,7 @@ static void load(const struct request *r, struct store_change *c, struct rollups
         enum err_code code = rollup_record_read(&record, r->view, r->source, encoded, NULL);
         CHECK(code == ERR_OK);
         int64_t end = rollup_round_up(&s->scale, record.frozen > due ? record.frozen : due);
-        remove_computed(r, c, s, record.frozen);
+        remove_computed(c, s, record.frozen);
         rollup_freeze(s, end);
         if (record.start < end) {
             struct time_range range = {INT64_MIN, end - 1};

@@ -7,6 +7,7 @@
 #include "tsdb/catalog/history.h"
 #include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 static bool can_answer(const struct rollup_definition *d, const struct scan_request *r)
 {
@@ -213,16 +214,18 @@ void rollup_plan_add_span(struct series_span *x, const struct tsdb_view *v,
     if (!rollup_plan_has_frozen(r->rollup)) {
         return;
     }
+    struct twin_room *rooms = mem_alloc((count + 1) * sizeof *rooms);
     const struct series **twins = mem_array(count + 1, sizeof(struct series *));
     for (size_t i = 0; i < r->rollup->level_count; i++) {
         const struct scan_request of_store = {
             .table = r->rollup->levels[i].view->store, .from = r->from, .until = r->until};
         size_t twin_count = 0;
         for (size_t j = 0; j < count; j++) {
-            twins[twin_count] = rollup_twin(of_store.table, series[j]->id);
+            twins[twin_count] = rollup_twin_find(of_store.table, series[j]->id, &rooms[j]);
             twin_count += twins[twin_count] != NULL ? 1 : 0;
         }
         (void)series_span_add(x, v, &of_store, twins, twin_count);
     }
     mem_free(twins);
+    mem_free(rooms);
 }

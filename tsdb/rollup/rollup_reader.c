@@ -9,6 +9,7 @@
 #include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_pieces.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/rollup/rollup_words.h"
 
 enum { STATE_WORDS_MAX = 3 };
@@ -25,6 +26,7 @@ struct level_reader {
     size_t *columns;             /* for each aggregate, the column of its first word in 'rows' */
     struct aggregate *stored;    /* for each aggregate, the one whose words are read */
     struct further *further;     /* for each aggregate */
+    struct twin_room twin;
     struct series_reader *reader;
     struct rows rows;
 };
@@ -209,7 +211,7 @@ static enum err_code read_stored(struct rollup_reader *r, struct buckets *out, s
     const struct rollup_piece *p = &r->pieces.items[r->at];
     struct level_reader *l = &r->levels[p->level];
     if (!r->begun) {
-        const struct series *twin = rollup_twin(l->request.table, r->series->id);
+        const struct series *twin = rollup_twin_find(l->request.table, r->series->id, &l->twin);
         if (twin == NULL) {
             *done = true;
             return ERR_OK;

@@ -10,6 +10,7 @@
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/rollup/rollup_words.h"
 
 /* A slice of a refresh ends at either limit. They bound the size of its log entry and the duration
@@ -33,6 +34,7 @@ struct refresher {
     int64_t run_start; /* start time of the last bucket in 'run' */
     /* The stored buckets. */
     struct scan_request request;
+    struct twin_room twin;
     struct series_reader *reader;
     struct rows old;
     size_t old_at;
@@ -141,7 +143,7 @@ static int64_t compare_next(struct refresher *r, size_t *at)
 static enum err_code put_differences(struct refresher *r, const struct series *s, int64_t from,
                                      int64_t *reached, struct err *e)
 {
-    const struct series *twin = rollup_twin(r->store, s->id);
+    const struct series *twin = rollup_twin_find(r->store, s->id, &r->twin);
     rows_clear(&r->old);
     r->old_at = 0;
     r->old_done = twin == NULL;
@@ -202,7 +204,7 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     r->work += 1 + (r->dirty.marks.count / 8);
     enum err_code code = put_ranges(r, s, dirty_times_of(&r->dirty, s->id), time_last, e);
     if (r->run.size > 0 && r->full != NULL && series_set_find(r->full, s->hash, s->key) == NULL &&
-        rollup_twin(r->store, s->id) == NULL) {
+        !rollup_twin_exists(r->store, s->id)) {
         return err_set(e, ERR_FULL,
                        "the first buckets of ended series wait until series take less "
                        "than their memory budget: add memory, or drop the view");

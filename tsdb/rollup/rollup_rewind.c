@@ -113,10 +113,7 @@ static void cut_marks(struct rollup_state *s, uint64_t now_ms)
  * so they would outlive their rows. */
 static void remove_unstored(struct store_change *c, struct version *next, int64_t watermark)
 {
-    for (size_t i = 0; i < series_set_count(c->view->series); i++) {
-        store_change_remove(c, series_set_at(c->view->series, i),
-                            (struct time_range){watermark, INT64_MAX});
-    }
+    store_change_remove_all(c, (struct time_range){watermark, INT64_MAX});
     store_change_end(c, next);
 }
 

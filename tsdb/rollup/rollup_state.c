@@ -286,37 +286,6 @@ int64_t rollup_time_at(const struct table *store, int64_t ms)
     return time;
 }
 
-/* --- twins: the store's series for each source series --- */
-
-struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,
-                             uint8_t key[ROLLUP_TWIN_KEY_SIZE])
-{
-    key[0] = (uint8_t)store->tags[0].id; /* as tags_put() encodes it */
-    key[1] = sizeof series_id;
-    bytes_put_u64(key + 2, series_id);
-    return bytes_of(key, ROLLUP_TWIN_KEY_SIZE);
-}
-
-struct series *rollup_twin(const struct table *store, uint64_t series_id)
-{
-    uint8_t room[ROLLUP_TWIN_KEY_SIZE];
-    struct bytes key = rollup_twin_key(store, series_id, room);
-    return series_set_find(store->series, series_key_hash(key), key);
-}
-
-bool rollups_have_twin(const struct rollups *r, const struct catalog *c, uint64_t source_id,
-                       uint64_t series_id)
-{
-    for (size_t i = 0; i < rollups_count(r); i++) {
-        const struct table *view =
-            r->items[i]->source_id == source_id ? catalog_table_of_id(c, r->items[i]->id) : NULL;
-        if (view != NULL && rollup_twin(view->store, series_id) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* --- encoding --- */
 
 void rollups_encode(const struct rollups *r, struct buf *out)

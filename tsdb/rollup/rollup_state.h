@@ -93,17 +93,6 @@ int64_t rollup_round_up(const struct bucket_scale *scale, int64_t time);
  * The store's time must have a unit. */
 int64_t rollup_time_at(const struct table *store, int64_t ms);
 
-/* A "twin" is the series in a view's store that holds the buckets of one source series
- * (tsdb/catalog/rollup_definition.h). rollup_twin() returns NULL if there is none. */
-enum { ROLLUP_TWIN_KEY_SIZE = 10 };
-struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,
-                             uint8_t key[ROLLUP_TWIN_KEY_SIZE]);
-struct series *rollup_twin(const struct table *store, uint64_t series_id);
-/* Returns whether the store of any materialized view has a series for the given series of table
- * 'source_id'. */
-bool rollups_have_twin(const struct rollups *r, const struct catalog *c, uint64_t source_id,
-                       uint64_t series_id);
-
 /* Appends nothing for an empty set. */
 void rollups_encode(const struct rollups *r, struct buf *out);
 /* Sets in->bad if it is malformed, or does not fit the catalog. */

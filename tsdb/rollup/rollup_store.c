@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/rollup/rollup_words.h"
 
 enum { MANIFEST_MARK_SIZE = 8 }; /* approximate bytes that a row tombstone adds to the manifest */
@@ -15,6 +16,40 @@ void store_change_remove(struct store_change *c, const struct series *twin, stru
     row_tombstones_draft_add(&c->removed,
                              (struct marked_series){twin->id, c->view->id, twin->vgroup},
                              range.first, range.last);
+}
+
+static void remove_each(struct store_change *c, struct time_range range)
+{
+    struct twin_walk walk = {.store = c->view->store, .index = UINT64_MAX, .times = range};
+    for (const struct series *twin; (twin = twin_walk_next(&walk)) != NULL;) {
+        store_change_remove(c, twin, range);
+    }
+    twin_walk_deinit(&walk);
+}
+
+void store_change_remove_all(struct store_change *c, struct time_range range)
+{
+    if (series_set_ended(c->view->series) != NULL) {
+        time_ranges_add(&c->cleared, range.first, range.last);
+    } else {
+        remove_each(c, range);
+    }
+}
+
+/* One tombstone covers any number of ended twins. It leaves the room that the later steps of the
+ * transaction may have been promised. */
+static void clear_range(struct store_change *c, struct version *next, struct time_range range)
+{
+    struct tombstones *before = next->tombstones;
+    if (tombstones_are_many(before) || tombstones_count(before) >= STORE_TOMBSTONES_MAX) {
+        remove_each(c, range);
+        return;
+    }
+    next->tombstones =
+        tombstones_with(before, c->view->id, &(struct hidden){c->index, range.first, range.last},
+                        &(struct series_run){1, series_set_id_last(c->view->series)}, 1);
+    tombstones_unref(before);
+    atomic_store_explicit(&c->db->emptied_index, c->index, memory_order_relaxed);
 }
 
 /* Splits each row's states into pieces of LIMIT_STRING_SIZE_MAX bytes, one in each column. Columns
@@ -83,6 +118,7 @@ static void store_rows(struct store_change *c, uint64_t series_id)
     if (rollup_has_states(&c->view->declared.rollup)) {
         add_pieces(c, &w);
     }
+    rollup_twin_wake(store, series_id, c->index);
     row_insert_make_series(c->db, &w, c->index);
     row_insert_store(c->db, &w, c->index, 0, w.row_count);
     for (size_t i = 0; i < store->column_count; i++) {
@@ -112,7 +148,8 @@ void store_change_put_run(struct store_change *c, const struct series *series, s
     if (c->columns == NULL) {
         c->columns = mem_array(store->column_count, sizeof *c->columns);
     }
-    const struct series *twin = rollup_twin(store, series->id);
+    struct twin_room room;
+    const struct series *twin = rollup_twin_find(store, series->id, &room);
     bool removes = twin != NULL && !db_is_weakened(c->db, TSDB_WEAKEN_ROLLUP_EMPTY);
     struct rollup_run r;
     rollup_run_begin(&r, &c->view->declared.rollup, run);
@@ -136,6 +173,10 @@ void store_change_put_run(struct store_change *c, const struct series *series, s
 
 void store_change_end(struct store_change *c, struct version *next)
 {
+    for (size_t i = 0; i < c->cleared.count; i++) {
+        clear_range(c, next, c->cleared.items[i]);
+    }
+    mem_free(c->cleared.items);
     if (c->removed.count > 0) {
         db_grow_manifest(c->db, c->removed.count * MANIFEST_MARK_SIZE);
         tombstones_set_rows(

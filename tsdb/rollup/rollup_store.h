@@ -6,6 +6,9 @@
 #include "tsdb/rollup/rollup_marks.h"
 #include "tsdb/state/db.h"
 
+/* Removing buckets takes a shared tombstone only while fewer than this many are pending. */
+enum { STORE_TOMBSTONES_MAX = LIMIT_TOMBSTONES / 8 };
+
 /* One command's changes to the stored buckets of one view. Set the first three fields and zero the
  * rest. */
 struct store_change {
@@ -13,8 +16,9 @@ struct store_change {
     const struct table *view;
     uint64_t index;
     struct row_tombstones_draft removed;
-    struct buf *columns;  /* scratch */
-    struct bytes *states; /* scratch for a state view: the states of each row */
+    struct time_ranges cleared; /* removed from all series of a view that has ended ones */
+    struct buf *columns;        /* scratch */
+    struct bytes *states;       /* scratch for a state view: the states of each row */
     size_t states_capacity;
 };
 
@@ -27,7 +31,10 @@ void store_change_put_run(struct store_change *c, const struct series *series, s
 void store_change_remove(struct store_change *c, const struct series *twin,
                          struct time_range range);
 
-/* Adds the row tombstones of the removed buckets to 'next', which the caller then makes current. */
+/* The same for all its series. */
+void store_change_remove_all(struct store_change *c, struct time_range range);
+
+/* Adds the tombstones of the removed buckets to 'next', which the caller then makes current. */
 void store_change_end(struct store_change *c, struct version *next);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 /* The store's column with the first piece of the states. */
 enum { FIRST_PIECE = 1 + STATE_WORD_COUNT };
@@ -29,6 +30,7 @@ struct rollup_stored {
     const struct tsdb_view *view;
     struct table *store;
     const struct series *twin;
+    struct twin_room room;
     int64_t last;
     struct column_reader heads;
     struct column_reader tails;
@@ -87,7 +89,7 @@ static void begin_columns(const struct rollup_stored *r, struct column_reader *c
 
 void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t first, int64_t last)
 {
-    r->twin = rollup_twin(r->store, series_id);
+    r->twin = rollup_twin_find(r->store, series_id, &r->room);
     r->last = last;
     r->has_begun_tails = false;
     begin_columns(r, &r->heads, first);
@@ -197,9 +199,8 @@ enum err_code rollup_stored_tally(const struct tsdb_view *v, const struct table 
     open_columns(r, c, 1);
     *out = (struct rollup_tally){.start_last = INT64_MIN};
     enum err_code code = ERR_OK;
-    size_t series_count = view_series_count(v, r->store);
-    for (size_t i = 0; code == ERR_OK && i < series_count && out->count < count_max; i++) {
-        r->twin = series_set_at(r->store->series, i);
+    struct twin_walk walk = {.store = r->store, .index = v->index, .times = {INT64_MIN, last}};
+    while (code == ERR_OK && out->count < count_max && (r->twin = twin_walk_next(&walk)) != NULL) {
         begin_columns(r, c, INT64_MIN);
         for (code = fill(c, e); code == ERR_OK && c->at < c->rows.count; code = fill(c, e)) {
             c->at = c->rows.count;
@@ -209,6 +210,7 @@ enum err_code rollup_stored_tally(const struct tsdb_view *v, const struct table 
             }
         }
     }
+    twin_walk_deinit(&walk);
     rollup_stored_close(r);
     return code;
 }

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_pieces.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 /* Costs of the SQL executor for each row, bucket and run, in units of one scanned row. */
 enum { ROW_WORK = 4, BUCKET_WORK = 1024, RUN_WORK = 4096, BATCH_ROWS = 1024 };
@@ -13,6 +14,7 @@ enum { ROW_WORK = 4, BUCKET_WORK = 1024, RUN_WORK = 4096, BATCH_ROWS = 1024 };
 /* Reads the rows, or the store of one level. */
 struct source {
     struct scan_request request;
+    struct twin_room twin;
     struct series_reader *reader;
     struct rows rows;
 };
@@ -112,8 +114,9 @@ static enum err_code count_piece(struct rollup_window *w, const struct series *s
                                  const struct rollup_piece *p, struct err *e)
 {
     struct source *s = &w->sources[p->level];
-    const struct series *read =
-        p->level == ROLLUP_FROM_ROWS ? series : rollup_twin(s->request.table, series->id);
+    const struct series *read = p->level == ROLLUP_FROM_ROWS
+                                    ? series
+                                    : rollup_twin_find(s->request.table, series->id, &s->twin);
     if (read == NULL) {
         return ERR_OK;
     }

@@ -2,6 +2,7 @@
 /* Encodes and loads the state of the ended series. */
 #include "tsdb/series/ended_section.h"
 #include "tsdb/ended/ended_scan.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/state/db.h"
 
 static void put_table(const struct table *t, const struct ended_set *ended, struct buf *out)
@@ -103,8 +104,7 @@ enum err_code ended_section_load(struct tsdb *db, struct bytes section, struct e
     while (in.size > 0 && !in.bad && code == ERR_OK) {
         const struct table *t =
             catalog_table_of_id(db->versions.current->catalog, cursor_varint(&in));
-        in.bad =
-            in.bad || t == NULL || !table_counts_series(t) || series_set_ended(t->series) != NULL;
+        in.bad = in.bad || t == NULL || !retirement_suits(t) || series_set_ended(t->series) != NULL;
         code = in.bad ? ERR_OK : load_table(db, &in, t, e);
     }
     db_count_series(db);

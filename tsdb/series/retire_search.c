@@ -8,6 +8,7 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/series/retirement.h"
 #include "tsdb/state/db.h"
 #include "tsdb/store/part_source.h"
@@ -42,17 +43,21 @@ struct found_table {
     struct id_list series;
     struct time_range *times; /* for each series; no_times: it stays */
     struct id_list files;
+    uint64_t generation; /* only series last written before this memory generation retire */
+    bool awaits_flush;   /* more of its series can retire after a checkpoint */
 };
 
 struct retire_search {
     enum state state;
     uint64_t began_index;
-    uint64_t generation;      /* only series last written before this memory generation retire */
-    uint64_t next_generation; /* the one that was active when this search began */
-    uint64_t erasure_index;   /* the last erasure request that a search has taken up */
+    uint64_t generation;        /* that of a found table, unless it is hurried */
+    uint64_t memory_generation; /* the oldest in memory when this search began */
+    uint64_t next_generation;   /* the one that was active when this search began */
+    uint64_t erasure_index;     /* the last erasure request that a search has taken up */
     bool erases;
     bool is_urgent;
     bool is_near_limit;
+    bool hurries_hidden;
     uint64_t table_id; /* FINDING: with 'series_id', where to resume */
     uint64_t series_id;
     size_t table_at; /* MEASURING: with 'series_at', where to resume */
@@ -69,6 +74,7 @@ struct retire_search {
 struct reader {
     const struct table *table;
     int64_t width;
+    struct twin_room twin;
     struct row_merge *merge;
     struct rows rows;
 };
@@ -137,6 +143,7 @@ static void add_reader(struct probe *p, const struct table *t, int64_t width)
 static struct probe open_probe(const struct tsdb_view *v, const struct table *t)
 {
     const struct rollups *all = v->version->rollups;
+    t = t->store != NULL ? t->store : t;
     struct probe p = {v, t, mem_array(rollups_count(all) + 1, sizeof *p.readers), 0};
     add_reader(&p, t, 1);
     for (size_t i = 0; i < rollups_count(all); i++) {
@@ -160,7 +167,7 @@ static void close_probe(struct probe *p)
 /* The series that reader i reads for 's'; NULL: the view has no twin of it. */
 static const struct series *series_for(const struct probe *p, size_t i, const struct series *s)
 {
-    return i == 0 ? s : rollup_twin(p->readers[i].table, s->id);
+    return i == 0 ? s : rollup_twin_find(p->readers[i].table, s->id, &p->readers[i].twin);
 }
 
 static bool is_quiet(const struct probe *p, const struct series *s, uint64_t generation)
@@ -267,14 +274,21 @@ static size_t min_count(const struct version *v)
     return (size_t)settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
 }
 
+static bool is_hurried(const struct retire_search *s, const struct table *t)
+{
+    return s->hurries_hidden && t->declared.is_filling;
+}
+
 /* Returns the time before which the rows of an ended series lie; INT64_MIN: none retires. */
-static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const struct table *t)
+static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const struct table *t,
+                         bool hurries)
 {
     int64_t after_ms = settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER);
     if (after_ms > 0 && min_count(v) == 0) {
         return INT64_MAX;
     }
-    if (after_ms == 0 || series_set_count(t->series) < min_count(v) || table_time_unit_ns(t) == 0) {
+    if (after_ms == 0 || (!hurries && series_set_count(t->series) < min_count(v)) ||
+        table_time_unit_ns(t) == 0) {
         return INT64_MIN;
     }
     int64_t newest = INT64_MIN;
@@ -284,17 +298,69 @@ static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const s
             newest = x != NULL && x->time_last > newest ? x->time_last : newest;
         }
     }
+    if (hurries && newest == INT64_MIN) {
+        return INT64_MAX;
+    }
     int64_t now_ms = (int64_t)(tsdb_commit_time_us(db) / 1000);
     int64_t end_ms = table_time_ms(t, newest);
     end_ms = now_ms > 0 && now_ms < end_ms ? now_ms : end_ms;
     return end_ms < INT64_MIN + after_ms ? INT64_MIN : rollup_time_at(t, end_ms - after_ms);
 }
 
+static const struct table *source_of(const struct version *v, const struct table *store)
+{
+    return catalog_table_of_id(
+        v->catalog, catalog_table_of_id(v->catalog, store->id)->declared.rollup.source_id);
+}
+
+/* The series of a table that this search has found; NULL: none. */
+static const struct id_list *found_in(const struct retire_search *s, const struct table *t)
+{
+    for (size_t i = 0; i < s->table_count; i++) {
+        if (s->tables[i].id == t->id) {
+            return &s->tables[i].series;
+        }
+    }
+    return NULL;
+}
+
+/* Finds the twins whose series have retired or are about to. Returns whether the store is done. */
+static bool find_twins(struct retire_search *s, const struct version *v, const struct table *store,
+                       size_t *left)
+{
+    struct found_table *f = &s->tables[s->table_count];
+    const struct table *source = source_of(v, store);
+    const struct id_list *leaving = found_in(s, source);
+    if ((leaving == NULL && series_set_ended(source->series) == NULL) ||
+        settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER) == 0) {
+        return true;
+    }
+    f->generation = s->memory_generation;
+    size_t end = series_set_count_at(store->series, s->began_index);
+    size_t at = series_set_position(store->series, s->series_id);
+    for (; at < end && *left > 0 && s->series_count + f->series.count < RETIREMENT_SERIES_MAX;
+         at++, (*left)--) {
+        const struct series *twin = series_set_at(store->series, at);
+        uint64_t id = twin_source_id(twin->key);
+        s->series_id = twin->id + 1;
+        if (twin->memory_generation < f->generation &&
+            (series_set_of_id(source->series, id) == NULL ||
+             (leaving != NULL && id_list_has_between(leaving, id, id)))) {
+            id_list_add(&f->series, twin->id);
+        }
+    }
+    return at >= end || *left > 0;
+}
+
 /* Returns whether the table is done. */
 static bool find_series(struct retire_search *s, const struct tsdb_view *v, const struct table *t,
                         int64_t cutoff, size_t *left)
 {
-    struct id_list *found = &s->tables[s->table_count].series;
+    struct found_table *f = &s->tables[s->table_count];
+    struct id_list *found = &f->series;
+    bool hurries = is_hurried(s, t);
+    f->generation = hurries ? s->memory_generation : s->generation;
+    f->awaits_flush |= hurries && series_set_woken_count(t->series, s->began_index) > 0;
     struct probe p = open_probe(v, t);
     size_t end = series_set_count_at(t->series, s->began_index);
     size_t at = series_set_position(t->series, s->series_id);
@@ -302,7 +368,9 @@ static bool find_series(struct retire_search *s, const struct tsdb_view *v, cons
          at++, (*left)--) {
         const struct series *series = series_set_at(t->series, at);
         s->series_id = series->id + 1;
-        if (is_quiet(&p, series, s->generation) && ends_before(&p, series, cutoff)) {
+        if (!is_quiet(&p, series, f->generation)) {
+            f->awaits_flush = f->awaits_flush || (hurries && ends_before(&p, series, cutoff));
+        } else if (ends_before(&p, series, cutoff)) {
             id_list_add(found, series->id);
         }
     }
@@ -355,12 +423,13 @@ static void end_table(struct retire_search *s, const struct tsdb_view *v, const 
 {
     struct found_table *f = &s->tables[s->table_count];
     size_t share = s->is_near_limit ? ENDED_SHARE_NEAR_LIMIT : ENDED_SHARE;
-    if (min_count(v->version) > 0 && f->series.count < series_set_count(t->series) / share &&
+    if (min_count(v->version) > 0 && !is_hurried(s, t) &&
+        f->series.count < series_set_count(t->series) / share &&
         f->series.count < RETIREMENT_SERIES_MAX) {
         f->series.count = 0;
     }
     find_files(s, v, t, f);
-    if (f->series.count + f->files.count > 0 || must_activate(s, t)) {
+    if (f->series.count + f->files.count > 0 || must_activate(s, t) || f->awaits_flush) {
         f->id = t->id;
         f->times = mem_array(f->series.count + 1, sizeof *f->times);
         s->series_count += f->series.count;
@@ -376,8 +445,7 @@ static void find(struct retire_search *s, const struct tsdb *db, const struct ts
     compaction_rules_init(&tables, v->version->catalog, 1);
     for (size_t i = 0; i < tables.table_count && done && s->table_count < TABLES_MAX; i++) {
         const struct table *t = tables.tables[i];
-        if (t->id < s->table_id || t->internal || !table_counts_series(t) ||
-            !table_is_base_table(t)) {
+        if (t->id < s->table_id || !retirement_suits(t)) {
             continue;
         }
         if (t->id > s->table_id) {
@@ -385,8 +453,12 @@ static void find(struct retire_search *s, const struct tsdb *db, const struct ts
             s->series_id = 0;
             clear_table(&s->tables[s->table_count]);
         }
-        int64_t cutoff = cutoff_of(db, v->version, t);
-        done = cutoff == INT64_MIN || find_series(s, v, t, cutoff, &left);
+        if (t->is_store) {
+            done = find_twins(s, v->version, t, &left);
+        } else {
+            int64_t cutoff = cutoff_of(db, v->version, t, is_hurried(s, t));
+            done = cutoff == INT64_MIN || find_series(s, v, t, cutoff, &left);
+        }
         if (done) {
             end_table(s, v, t);
         }
@@ -446,7 +518,7 @@ static void put_table(struct retire_search *s, const struct probe *p, const stru
     for (size_t i = 0; i < f->series.count && size + times.size < LIST_SIZE_MAX; i++) {
         uint64_t id = f->series.items[i];
         if (f->times[i].first > f->times[i].last ||
-            !is_quiet(p, series_set_of_id(p->table->series, id), s->generation)) {
+            !is_quiet(p, series_set_of_id(p->table->series, id), f->generation)) {
             continue;
         }
         group = ids.count % RETIREMENT_GROUP == 0 ? no_times : group;
@@ -457,7 +529,7 @@ static void put_table(struct retire_search *s, const struct probe *p, const stru
         size += run_size(&ids, id);
         id_list_add(&ids, id);
     }
-    if (ids.count + f->files.count > 0 || must_activate(s, p->table)) {
+    if (ids.count + f->files.count > 0 || must_activate(s, p->table) || f->awaits_flush) {
         buf_put_varint(&s->list, f->id);
         id_list_encode(&f->files, &s->list);
         id_list_encode(&ids, &s->list);
@@ -499,11 +571,13 @@ static void begin_search(struct retire_search *s, struct tsdb *db, const struct 
     s->began_index = v->index;
     s->generation =
         min_count(now) > 0 && s->next_generation < in_memory ? s->next_generation : in_memory;
+    s->memory_generation = in_memory;
     s->next_generation = now->active->generation;
     s->erases = has_new_erasure(s, db);
     s->erasure_index = db->sweep_wanted_index;
     s->is_urgent = s->erases;
     s->is_near_limit = tsdb_series_are_near_limit(db);
+    s->hurries_hidden = s->is_near_limit && db->has_ended;
 }
 
 void retire_search_step(struct retire_search *s, struct tsdb *db, const struct tsdb_view *v,

@@ -9,6 +9,7 @@
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/state/db.h"
 
 #include <inttypes.h>
@@ -54,9 +55,7 @@ static bool next_order(const struct catalog *catalog, struct cursor *in, struct 
     id_list_decode(&o->ids, in, RETIREMENT_SERIES_MAX);
     o->times =
         cursor_take(in, (o->ids.count + RETIREMENT_GROUP - 1) / RETIREMENT_GROUP * TIMES_SIZE);
-    in->bad =
-        in->bad || (o->table != NULL && (!table_counts_series(o->table) ||
-                                         !table_is_base_table(o->table) || o->table->internal));
+    in->bad = in->bad || (o->table != NULL && !retirement_suits(o->table));
     if (in->bad) {
         id_list_deinit(&o->numbers);
         id_list_deinit(&o->ids);
@@ -104,7 +103,7 @@ enum err_code retirement_prepare(struct tsdb *db, struct bytes list, struct err 
 
 static uint64_t dropped_tags(const struct table *t)
 {
-    return t->tag_id_next - t->tag_count;
+    return table_is_rollup(t) || t->is_store ? 0 : t->tag_id_next - t->tag_count;
 }
 
 /* Adds a record without the values of dropped tags. It borrows the other bytes. */
@@ -157,9 +156,10 @@ static bool has_changed(const struct tsdb *db, const struct table *t, const stru
         has_new_rows(v, s) || series_retagged_index(s, UINT64_MAX) > tsdb_checkpoint_index(db);
     for (size_t i = 0; i < rollups_count(v->rollups) && !changed; i++) {
         const struct rollup_state *view = v->rollups->items[i];
-        changed =
-            view->source_id == t->id &&
-            has_new_rows(v, rollup_twin(catalog_table_of_id(v->catalog, view->id)->store, s->id));
+        struct twin_room room;
+        changed = view->source_id == t->id &&
+                  has_new_rows(v, rollup_twin_find(catalog_table_of_id(v->catalog, view->id)->store,
+                                                   s->id, &room));
     }
     return changed && !ended_is_weakened(db->weaken, ENDED_WEAKEN_WRITTEN);
 }
@@ -216,8 +216,8 @@ static void make_images(const struct version *v, const struct table *t, struct r
     for (size_t i = 0; i < parts; i++) {
         size_t first = all->count * i / parts;
         size_t end = all->count * (i + 1) / parts;
-        struct ended_image *image =
-            ended_image_make(next_number(v), dropped_tags(t), all->items + first, end - first);
+        struct ended_image *image = ended_image_make(
+            next_number(v), dropped_tags(t), table_is_rollup(t), all->items + first, end - first);
         image->next = v->frozen->ended;
         v->frozen->ended = image;
         (void)atomic_fetch_add(&image->head->references, 1);
@@ -352,6 +352,11 @@ enum err_code retirement_write(struct retirement *r, struct tsdb *db, const stru
         r->files[r->written++] = file;
     }
     return code;
+}
+
+bool retirement_suits(const struct table *t)
+{
+    return !t->internal && (table_is_rollup(t) || !table_has_row_ids(t));
 }
 
 bool retirement_is_stale(const struct table *t, const struct ended_file *f, uint64_t index)

@@ -7,6 +7,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/ended_set.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 void series_removal_put_table(struct buf *out, uint64_t table_id, const uint64_t *ids, size_t count,
                               size_t size_max)

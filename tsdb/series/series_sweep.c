@@ -8,6 +8,7 @@
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/series/series_removal.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
@@ -130,6 +131,10 @@ static bool is_listed(struct probe *p, const struct table *t, const struct serie
 static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
 {
     CHECK(t != NULL);
+    const struct version *v = p->view->version;
+    if (rollups_have_twin(v->rollups, v->catalog, t->id, s->id)) {
+        return false;
+    }
     if (p->table != t) {
         leave_table(p);
         p->table = t;
@@ -142,9 +147,7 @@ static bool is_empty(struct probe *p, const struct table *t, const struct series
     bool done = false;
     enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, p->failure);
     p->failed = p->failed || code != ERR_OK;
-    const struct version *v = p->view->version;
-    return code == ERR_OK && done && p->rows.count == 0 &&
-           !rollups_have_twin(v->rollups, v->catalog, t->id, s->id) && !is_listed(p, t, s);
+    return code == ERR_OK && done && p->rows.count == 0 && !is_listed(p, t, s);
 }
 
 static void add_found(struct found *f, uint64_t table_id, const struct series *s)

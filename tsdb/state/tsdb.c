@@ -454,7 +454,7 @@ static uint64_t count_twins(const struct version *v)
     for (size_t i = 0; v->rollups != NULL && i < catalog_list_count(v->catalog, CATALOG_ROLLUPS);
          i++) {
         const struct table *t = catalog_list_at(v->catalog, CATALOG_ROLLUPS, i);
-        count += series_set_count(t->series);
+        count += series_set_count(t->series) + series_set_woken_count(t->series, UINT64_MAX);
     }
     return count;
 }

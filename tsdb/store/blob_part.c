@@ -32,17 +32,12 @@ static void pieces_deinit(struct pieces *p)
     mem_free(p->table.columns);
 }
 
-enum err_code blob_part_write(struct io *io, const char *dir, const struct part_info *info,
-                              struct bytes content, struct part **out, struct err *e)
+enum err_code blob_part_add(struct part_writer *w, uint64_t id, struct bytes content, struct err *e)
 {
-    CHECK(info->vgroup >= VGROUP_COUNT);
-    CHECK(content.size > 0);
-    *out = NULL;
     struct pieces p;
     pieces_init(&p);
-    struct part_writer *w = NULL;
     struct cursor in = cursor_of(content);
-    enum err_code code = part_writer_open(io, dir, info, &w, e);
+    enum err_code code = ERR_OK;
     for (int64_t time = 0; in.size > 0 && code == ERR_OK; time++) {
         struct bytes piece = cursor_take(&in, in.size < PIECE_SIZE ? in.size : PIECE_SIZE);
         rows_clear(&p.rows);
@@ -51,39 +46,58 @@ enum err_code blob_part_write(struct io *io, const char *dir, const struct part_
         p.rows.times[0] = time;
         p.rows.columns[0].words[0] = rows_put_string(&p.rows, piece);
         p.rows.columns[0].nulls[0] = 0;
-        code = part_writer_add(w, BLOB_ID, &p.rows, 0, 1, e);
+        code = part_writer_add(w, id, &p.rows, 0, 1, e);
+    }
+    pieces_deinit(&p);
+    return code;
+}
+
+enum err_code blob_part_write(struct io *io, const char *dir, const struct part_info *info,
+                              struct bytes content, struct part **out, struct err *e)
+{
+    CHECK(info->vgroup >= VGROUP_COUNT);
+    CHECK(content.size > 0);
+    *out = NULL;
+    struct part_writer *w = NULL;
+    enum err_code code = part_writer_open(io, dir, info, &w, e);
+    if (code == ERR_OK) {
+        code = blob_part_add(w, BLOB_ID, content, e);
     }
     if (code == ERR_OK) {
         code = part_writer_finish_and_open(w, out, e);
     }
     part_writer_close(w);
+    return code;
+}
+
+enum err_code blob_part_read(struct part *file, uint64_t id, struct buf *content, uint64_t *count,
+                             struct err *e)
+{
+    struct pieces p;
+    pieces_init(&p);
+    struct part_source source;
+    part_source_init(&source, file, id, INT64_MIN, INT64_MAX);
+    enum err_code code = ERR_OK;
+    *count = 0;
+    while ((code = part_source_next(&source, &p.rows, e)) == ERR_OK && p.rows.count == 1 &&
+           p.rows.columns[0].nulls[0] == 0) {
+        buf_put_bytes(content, rows_string(&p.rows, p.rows.columns[0].words[0]));
+        (*count)++;
+    }
+    *count = p.rows.count == 0 ? *count : 0;
+    part_source_deinit(&source);
     pieces_deinit(&p);
     return code;
 }
 
 enum err_code blob_part_load(struct part *file, struct buf *content, struct err *e)
 {
-    struct pieces p;
-    pieces_init(&p);
-    struct part_source source;
-    part_source_init(&source, file, BLOB_ID, INT64_MIN, INT64_MAX);
     uint64_t count = 0;
-    enum err_code code = ERR_OK;
-    while (code == ERR_OK && part_source_peek(&source) != NULL) {
-        code = part_source_next(&source, &p.rows, e);
-        for (size_t i = 0; code == ERR_OK && i < p.rows.count; i++) {
-            if (p.rows.columns[0].nulls[i] == 0) {
-                buf_put_bytes(content, rows_string(&p.rows, p.rows.columns[0].words[i]));
-                count++;
-            }
-        }
-    }
+    enum err_code code = blob_part_read(file, BLOB_ID, content, &count, e);
     if (code == ERR_OK && count != part_info(file)->row_count) {
         char name[PART_NAME_SIZE];
         part_name(part_info(file)->hash, name);
         code = err_set(e, ERR_CORRUPT, "the file %s is missing or corrupt", name);
     }
-    part_source_deinit(&source);
-    pieces_deinit(&p);
     return code;
 }

@@ -15,4 +15,15 @@ MUST_CHECK enum err_code blob_part_write(struct io *io, const char *dir,
 /* Appends the content of the part. ERR_CORRUPT, ERR_IO. */
 MUST_CHECK enum err_code blob_part_load(struct part *file, struct buf *content, struct err *e);
 
+/* --- for a part with several strings, each under its own series id --- */
+
+struct part_writer;
+
+MUST_CHECK enum err_code blob_part_add(struct part_writer *w, uint64_t id, struct bytes content,
+                                       struct err *e);
+/* Appends one string. *count gets the number of its pieces, or 0 if it is absent or malformed.
+ * ERR_CORRUPT, ERR_IO. */
+MUST_CHECK enum err_code blob_part_read(struct part *file, uint64_t id, struct buf *content,
+                                        uint64_t *count, struct err *e);
+
 #endif

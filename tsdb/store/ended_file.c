@@ -5,7 +5,8 @@
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/codec/text_copies.h"
-#include "tsdb/store/part_source.h"
+#include "tsdb/core/difference.h"
+#include "tsdb/store/blob_part.h"
 #include "tsdb/store/part_writer.h"
 
 #include <stdlib.h>
@@ -15,27 +16,15 @@ enum { ITEM_HEAD = 1, ITEM_FIRST_PAGE };
 
 /* --- records --- */
 
-static void put_difference(struct buf *out, uint64_t before, uint64_t value)
-{
-    uint64_t d = value - before;
-    buf_put_varint(out, d >> 63 != 0 ? ~(d << 1) : d << 1);
-}
-
-static uint64_t read_difference(struct cursor *in, uint64_t before)
-{
-    uint64_t z = cursor_varint(in);
-    return before + ((z & 1) != 0 ? ~(z >> 1) : z >> 1);
-}
-
 static void put_record(struct buf *out, const struct ended_record *before,
                        const struct ended_record *r)
 {
     buf_put_blob(out, r->key);
     buf_put_blob(out, bytes_equal(r->key, r->tags) ? (struct bytes){0} : r->tags);
-    put_difference(out, before->id, r->id);
-    put_difference(out, before->index_created, r->index_created);
-    put_difference(out, (uint64_t)before->time_first, (uint64_t)r->time_first);
-    put_difference(out, (uint64_t)before->time_last, (uint64_t)r->time_last);
+    difference_put(out, before->id, r->id);
+    difference_put(out, before->index_created, r->index_created);
+    difference_put(out, (uint64_t)before->time_first, (uint64_t)r->time_first);
+    difference_put(out, (uint64_t)before->time_last, (uint64_t)r->time_last);
 }
 
 bool ended_record_next(struct cursor *page, struct ended_record *r)
@@ -46,18 +35,32 @@ bool ended_record_next(struct cursor *page, struct ended_record *r)
     r->key = cursor_blob(page);
     r->tags = cursor_blob(page);
     r->tags = r->tags.size > 0 ? r->tags : r->key;
-    r->id = read_difference(page, r->id);
-    r->index_created = read_difference(page, r->index_created);
-    r->time_first = (int64_t)read_difference(page, (uint64_t)r->time_first);
-    r->time_last = (int64_t)read_difference(page, (uint64_t)r->time_last);
+    r->id = difference_read(page, r->id);
+    r->index_created = difference_read(page, r->index_created);
+    r->time_first = (int64_t)difference_read(page, (uint64_t)r->time_first);
+    r->time_last = (int64_t)difference_read(page, (uint64_t)r->time_last);
     page->bad = page->bad || r->id == 0 || r->tags.size < r->key.size;
     return !page->bad;
 }
 
 /* --- images --- */
 
-static void begin_head(struct buf *head, uint64_t dropped_tags, const struct ended_record *records,
-                       size_t count)
+static void put_twins(struct buf *head, const struct ended_record *records, size_t count)
+{
+    struct twin_entry *entries = mem_array(count, sizeof *entries);
+    struct buf index = {0};
+    for (size_t i = 0; i < count; i++) {
+        const struct ended_record *r = &records[i];
+        entries[i] = (struct twin_entry){twin_source_id(r->key), r->id, r->index_created};
+    }
+    twin_index_encode(entries, count, &index);
+    buf_put_blob(head, buf_bytes(&index));
+    buf_deinit(&index);
+    mem_free(entries);
+}
+
+static void begin_head(struct buf *head, uint64_t dropped_tags, bool of_twins,
+                       const struct ended_record *records, size_t count)
 {
     size_t filter_size = ended_filter_size(count);
     uint8_t *filter = mem_zalloc(filter_size);
@@ -77,7 +80,10 @@ static void begin_head(struct buf *head, uint64_t dropped_tags, const struct end
     buf_put_u64(head, (uint64_t)first);
     buf_put_u64(head, (uint64_t)last);
     buf_put_varint(head, dropped_tags);
-    buf_put_blob(head, bytes_of(filter, filter_size));
+    buf_put_blob(head, bytes_of(filter, of_twins ? 0 : filter_size));
+    if (of_twins) {
+        put_twins(head, records, count);
+    }
     buf_put_blob(head, buf_bytes(&ids));
     buf_deinit(&ids);
     mem_free(filter);
@@ -89,13 +95,13 @@ static int compare_keys(const void *a, const void *b)
                          ((const struct ended_record *)b)->key);
 }
 
-struct ended_image *ended_image_make(uint64_t number, uint64_t dropped_tags,
+struct ended_image *ended_image_make(uint64_t number, uint64_t dropped_tags, bool of_twins,
                                      struct ended_record *records, size_t count)
 {
     CHECK(count > 0);
     struct ended_image *image = mem_zalloc(sizeof *image);
     struct buf head = {0};
-    begin_head(&head, dropped_tags, records, count);
+    begin_head(&head, dropped_tags, of_twins, records, count);
     qsort(records, count, sizeof *records, compare_keys);
     for (size_t at = 0; at < count;) {
         size_t offset = image->records.size;
@@ -137,21 +143,6 @@ struct bytes ended_image_page(const struct ended_image *image, size_t page)
 
 /* --- files --- */
 
-/* The row of one block, and the table that describes it. */
-struct piece {
-    struct column columns[2];
-    struct table table;
-    struct rows rows;
-};
-
-static void piece_init(struct piece *p)
-{
-    static const uint32_t place = 1;
-    *p = (struct piece){.columns[1] = {.id = 1, .type = VALUE_BYTES},
-                        .table = {.id = 1, .column_count = 2, .columns = p->columns}};
-    rows_init(&p->rows, &p->table, &place, 1);
-}
-
 /* Appends the head and each compressed page as a blob. */
 static void put_items(const struct ended_image *image, struct buf *out)
 {
@@ -172,24 +163,6 @@ static void put_items(const struct ended_image *image, struct buf *out)
     buf_deinit(&packed);
 }
 
-static enum err_code write_item(struct part_writer *w, struct rows *rows, uint64_t id,
-                                struct bytes item, struct err *e)
-{
-    struct cursor in = cursor_of(item);
-    enum err_code code = ERR_OK;
-    for (int64_t time = 0; in.size > 0 && code == ERR_OK; time++) {
-        size_t size = in.size < LIMIT_STRING_SIZE_MAX ? in.size : LIMIT_STRING_SIZE_MAX;
-        rows_clear(rows);
-        rows_reserve(rows, 1);
-        rows->count = 1;
-        rows->times[0] = time;
-        rows->columns[0].words[0] = rows_put_string(rows, cursor_take(&in, size));
-        rows->columns[0].nulls[0] = 0;
-        code = part_writer_add(w, id, rows, 0, 1, e);
-    }
-    return code;
-}
-
 enum err_code ended_file_write(struct io *io, const char *dir, const struct ended_image *image,
                                struct part **out, struct err *e)
 {
@@ -200,22 +173,19 @@ enum err_code ended_file_write(struct io *io, const char *dir, const struct ende
                                    .index_deletes = last};
     struct part_writer *w = NULL;
     struct buf items = {0};
-    struct piece p;
     *out = NULL;
-    piece_init(&p);
     put_items(image, &items);
     enum err_code code = part_writer_open(io, dir, &info, &w, e);
     for (uint64_t copy = 0; copy < COPY_COUNT; copy++) {
         struct cursor in = cursor_of(buf_bytes(&items));
         for (uint64_t item = ITEM_HEAD; code == ERR_OK && in.size > 0; item++) {
-            code = write_item(w, &p.rows, copy << 32 | item, cursor_blob(&in), e);
+            code = blob_part_add(w, copy << 32 | item, cursor_blob(&in), e);
         }
     }
     if (code == ERR_OK) {
         code = part_writer_finish_and_open(w, out, e);
     }
     part_writer_close(w);
-    rows_deinit(&p.rows);
     buf_deinit(&items);
     return code;
 }
@@ -230,22 +200,10 @@ static enum err_code refuse(struct part *file, struct err *e)
 
 static enum err_code read_copy(struct part *file, uint64_t id, struct buf *out, struct err *e)
 {
-    struct piece p;
-    struct part_source source;
-    enum err_code code = ERR_OK;
-    piece_init(&p);
-    part_source_init(&source, file, id, INT64_MIN, INT64_MAX);
+    uint64_t count = 0;
     buf_reset(out);
-    while ((code = part_source_next(&source, &p.rows, e)) == ERR_OK && p.rows.count == 1 &&
-           p.rows.columns[0].nulls[0] == 0) {
-        buf_put_bytes(out, rows_string(&p.rows, p.rows.columns[0].words[0]));
-    }
-    if (code == ERR_OK && (p.rows.count > 0 || out->size == 0)) {
-        code = refuse(file, e);
-    }
-    part_source_deinit(&source);
-    rows_deinit(&p.rows);
-    return code;
+    enum err_code code = blob_part_read(file, id, out, &count, e);
+    return code == ERR_OK && count == 0 ? refuse(file, e) : code;
 }
 
 static enum err_code read_item(struct part *file, uint64_t item, struct buf *out, struct err *e)

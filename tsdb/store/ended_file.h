@@ -40,7 +40,7 @@ struct ended_image {
 };
 
 /* 'records' come by ascending id, and get sorted by key. The caller owns the image. */
-struct ended_image *ended_image_make(uint64_t number, uint64_t dropped_tags,
+struct ended_image *ended_image_make(uint64_t number, uint64_t dropped_tags, bool of_twins,
                                      struct ended_record *records, size_t count);
 void ended_image_close(struct ended_image *first); /* with all that follow; NULL is fine */
 struct bytes ended_image_page(const struct ended_image *image, size_t page);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The input is taken as a head, a page, changes of tags, a step's ids, a checkpoint's list and a manifest's section. */
+/* The input is taken as a head, twins, a page, changes of tags, a step's ids, a checkpoint's list and a manifest's section. */
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -16,6 +16,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes input = bytes_of(data, size);
     ended_head_unref(ended_head_open(1, input));
+    struct twin_index twins;
+    if (twin_index_init(&twins, input) && twins.count > 0) {
+        bool found = twin_index_find(&twins, twins.source_last, &(struct twin_entry){0});
+        CHECK(found);
+    }
+    twin_index_deinit(&twins);
     struct cursor page = cursor_of(input);
     for (struct ended_record r = {0}; ended_record_next(&page, &r);) {
         series_unref(series_new(r.id, r.index_created, r.key, r.tags));

@@ -4,9 +4,11 @@
 #include "tsdb/transaction/transaction_survey.h"
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/apply/future_rows.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/rollup/rollup_apply.h"
+#include "tsdb/rollup/rollup_store.h"
 #include "tsdb/state/db.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/transaction/cold_overlap.h"
@@ -376,6 +378,13 @@ enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes 
         }
     }
     size_t tombstone_count = s->table_delete_count + s->walk.lost_floor_count;
+    if (code == ERR_OK && tombstone_count > LIMIT_TOMBSTONES - STORE_TOMBSTONES_MAX &&
+        catalog_cluster_version(s->walk.catalog) >= CLUSTER_VERSION_5) {
+        code = err_set(e, ERR_RANGE,
+                       "a transaction may have at most %d range deletes and longer retentions: "
+                       "commit the changes in several transactions",
+                       LIMIT_TOMBSTONES - STORE_TOMBSTONES_MAX);
+    }
     if (code == ERR_OK && tombstone_count > 0) {
         code = tombstones_check_room(s->tombstones, tombstone_count, e);
     }

@@ -2,6 +2,7 @@
 /* The rules of materialized views (docs/internals/safety-rules-rollups.md), on a calm cluster. The
  * simulator runs the same workload with faults. */
 #include "node/member/member_weaken.h"
+#include "sim/retirer.h"
 #include "sim/test/child_run.h"
 #include "sim/test/scene_case.h"
 #include "sim/world.h"
@@ -16,6 +17,7 @@ static struct rollup_counts run_views(const struct world_options *options)
     for (unsigned ms = 0; ms < SECONDS * 1000; ms += STEP_MS) {
         world_run_for(w, STEP_MS * WORLD_MS);
         downsampler_run(w);
+        retirer_run(w);
     }
     downsampler_check_end(w);
     struct rollup_counts counts = w->rollup_counts;
@@ -97,4 +99,17 @@ TEST(downsampler, r7_a_cutoff_stops_at_a_boundary)
 TEST(downsampler, r8_the_frozen_boundary_stays)
 {
     expect_needed("rollup-frozen");
+}
+
+TEST(downsampler, y9_an_ended_twin_is_found)
+{
+    char text[TEXT_SIZE] = "";
+    struct world_options options = options_of(1);
+    options.ended = true;
+    EXPECT(run_views(&options).frozen > 0);
+    if (MEMBER_CAN_WEAKEN) {
+        options.weaken_state = world_weaken_state_named("ended-twins");
+        EXPECT(dies(play, &options, text));
+        EXPECT(strstr(text, "lost its twin") != NULL || strstr(text, "differs from the") != NULL);
+    }
 }

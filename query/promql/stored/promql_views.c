@@ -28,9 +28,13 @@ static int64_t first_in_parts(const struct tsdb_view *v, const struct table *sto
 static int64_t first_in_memory(const struct tsdb_view *v, const struct table *store)
 {
     struct series_span span = {0};
-    for (size_t i = 0, count = series_set_count(store->series); i < count; i++) {
+    size_t active = view_series_count(v, store);
+    size_t count = active + series_set_woken_count(store->series, v->index);
+    for (size_t i = 0; i < count; i++) {
+        const struct series *s = i < active ? series_set_at(store->series, i)
+                                            : series_set_woken(store->series, i - active)->series;
         struct view_memory memory[VIEW_MEMORY_MAX];
-        for (size_t k = view_find_memory(v, series_set_at(store->series, i), memory); k > 0; k--) {
+        for (size_t k = view_find_memory(v, s, memory); k > 0; k--) {
             series_span_add_memory(&span, memory[k - 1].rows, memory[k - 1].index);
         }
         sql_charge(SQL_WORK_STEP);

@@ -18,6 +18,7 @@
 #include "tsdb/query/series_span.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/view.h"
 
 enum { TESTED_ROWS_MAX = 256 }; /* rows tested in one batch */
@@ -172,8 +173,9 @@ static bool test_series(struct sql_execution *x, const struct sql_bucket_remains
     }
     (void)test_rows(x, t, r->of_tags, &all, passed);
     for (size_t i = 0; i < all.count; i++) {
+        struct twin_room room;
         const struct series *twin =
-            passed[i] ? rollup_twin(frozen->table, all.series[i]->id) : NULL;
+            passed[i] ? rollup_twin_find(frozen->table, all.series[i]->id, &room) : NULL;
         if (twin != NULL && find_oldest(x->view, frozen, twin, &oldest.times[oldest.count])) {
             oldest.count++;
         }
@@ -301,10 +303,14 @@ static void report_cuts(struct sql_execution *x, const struct sql_bucket_remains
 static bool has_frozen_part(const struct tsdb_view *v, const struct cut_bucket *b)
 {
     bool found = false;
-    for (size_t i = 0; !found && i < view_series_count(v, b->frozen.table); i++) {
-        int64_t oldest = 0;
-        found = find_oldest(v, &b->frozen, series_set_at(b->frozen.table->series, i), &oldest);
+    bool was_paused = sql_guard_pause();
+    struct twin_walk walk = {
+        .store = b->frozen.table, .index = v->index, .times = {b->frozen.from, b->frozen.until}};
+    for (const struct series *twin; !found && (twin = twin_walk_next(&walk)) != NULL;) {
+        found = find_oldest(v, &b->frozen, twin, &(int64_t){0});
     }
+    twin_walk_deinit(&walk);
+    sql_guard_resume(was_paused);
     return found;
 }
 
