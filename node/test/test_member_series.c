@@ -64,3 +64,22 @@ TEST(member_series, the_memory_budget_refuses_new_series)
     EXPECT_OK(solo_write_key(&s, bytes_str("k1"), 2));
     solo_close(&s);
 }
+
+TEST(member_series, a_list_that_does_not_fit_in_the_entry_waits)
+{
+    enum { BODY_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX };
+    struct solo s;
+    struct buf body = {0};
+    open_with_series(&s, 20);
+    EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
+    delete_all(&s);
+    solo_run(&s, 3000);
+    buf_printf(&body, "%*s", BODY_SIZE_MAX - 2, "");
+    member_series_put_empty(s.member, &body);
+    EXPECT_UINT(body.size, BODY_SIZE_MAX - 2);
+    buf_reset(&body);
+    member_series_put_empty(s.member, &body);
+    EXPECT(body.size > 2);
+    buf_deinit(&body);
+    solo_close(&s);
+}

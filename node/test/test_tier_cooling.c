@@ -108,3 +108,54 @@ TEST(tier_cooling, parts_cool_while_the_disk_is_too_full_for_writes)
         tiered_close(&t);
     }
 }
+
+/* Gives the part of the first upload the extents of 'count' tables. */
+static void set_table_count(struct tiered *t, size_t count)
+{
+    struct version *v = tsdb_tier_pin(member_tsdb(t->solo.member));
+    const struct part *p =
+        tier_place_find(v->parts, &t->solo.member->tier->cooler.uploads[0].object.place);
+    struct extents *x = (struct extents *)(uintptr_t)part_extents(p);
+    for (x->count = 1; x->count < count;) {
+        extents_add(x, &(struct extent){.table_id = 1000 + x->count, .row_count = 1});
+    }
+    version_unpin(v);
+}
+
+TEST(tier_cooling, the_steps_of_many_parts_with_many_tables_fit_in_one_entry)
+{
+    struct tiered t;
+    struct buf body = {0};
+    case_open(&t, 2);
+    (void)begin_upload(&t);
+    struct member *m = t.solo.member;
+    struct tier_cooler *c = &m->tier->cooler;
+    RUN_UNTIL(&t, c->uploads[0].stage == TIER_UPLOAD_SENT && m->tier->pacing.since_ms != 0);
+    set_table_count(&t, 2000);
+    while (c->count < TIER_OPEN_UPLOADS_MAX) {
+        c->uploads[c->count++] = c->uploads[0];
+    }
+    tier_mover_put_steps(m, &body);
+    EXPECT(body.size > LIMIT_ENTRY_SIZE_MAX / 2);
+    EXPECT(body.size < LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX);
+    EXPECT_UINT(c->uploads[c->count - 1].proposal_count, 0);
+    c->count = 1;
+    set_table_count(&t, 1);
+    RUN_UNTIL(&t, tiered_status(&t).cold.count == 1);
+    buf_deinit(&body);
+    tiered_close(&t);
+}
+
+TEST(tier_cooling, a_part_whose_step_would_exceed_an_entry_stays_local_and_says_so)
+{
+    struct tiered t;
+    case_open(&t, 2);
+    case_add_part(&t);
+    const struct tier_cooler *c = &t.solo.member->tier->cooler;
+    RUN_UNTIL(&t, c->count > 0);
+    set_table_count(&t, 50000);
+    RUN_UNTIL(&t, c->backoff.failure_count > 0);
+    EXPECT_CONTAINS(c->backoff.err.text, "too many tables");
+    EXPECT_UINT(tiered_status(&t).cold.count, 0);
+    tiered_close(&t);
+}

@@ -42,8 +42,8 @@ static void propose(struct member *m, struct buf *body)
 void member_checkpoint_propose(struct member *m)
 {
     struct buf body = {0};
+    tier_mover_put_steps(m, &body); /* first, because the lists of series take what is left */
     member_checkpoint_body(m, &body);
-    tier_mover_put_steps(m, &body);
     propose(m, &body);
 }
 

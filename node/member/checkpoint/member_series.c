@@ -185,6 +185,16 @@ bool member_series_can_remove(const struct member *m)
            (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0);
 }
 
+/* A list that does not fit in the entry waits for the next checkpoint. */
+static void put_list(struct buf *checkpoint, uint32_t field, struct bytes list)
+{
+    size_t size_before = checkpoint->size;
+    wire_put_bytes(checkpoint, field, list);
+    if (checkpoint->size > LIMIT_ENTRY_SIZE_MAX - LIMIT_ENTRY_OVERHEAD_SIZE_MAX) {
+        checkpoint->size = size_before;
+    }
+}
+
 void member_series_put_empty(const struct member *m, struct buf *checkpoint)
 {
     if (!member_series_can_remove(m)) {
@@ -192,12 +202,12 @@ void member_series_put_empty(const struct member *m, struct buf *checkpoint)
     }
     struct bytes retired = retired_list(m);
     if (retired.size > 0) {
-        wire_put_bytes(checkpoint, PB_CHECKPOINT_RETIRED_SERIES, retired);
+        put_list(checkpoint, PB_CHECKPOINT_RETIRED_SERIES, retired);
     }
     if (has_empty(m)) {
         struct buf list = {0};
         series_sweep_put_list(m->series.sweep, &list);
-        wire_put_bytes(checkpoint, PB_CHECKPOINT_EMPTY_SERIES, buf_bytes(&list));
+        put_list(checkpoint, PB_CHECKPOINT_EMPTY_SERIES, buf_bytes(&list));
         buf_deinit(&list);
     }
 }

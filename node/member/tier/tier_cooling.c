@@ -16,6 +16,10 @@ enum {
     COPIES_MAX = 4,
     PROPOSALS_MAX = 3, /* how often a step that does not take effect is proposed */
     FAILURES_SHOWN = 2,
+    /* A step lists the extents of its part, so these steps can fill a CHECKPOINT entry. Those of
+ * thawing and deleting are limited by count, and fit in the rest. */
+    STEPS_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 8 * 7,
+    EXTENTS_SIZE_MAX = STEPS_SIZE_MAX - LIMIT_KIB,
 };
 
 /* Limits the bytes of parts that are being uploaded at once, because late writes into such parts
@@ -173,6 +177,15 @@ static void follow_copy(struct member *m, struct tier_open_upload *u)
     }
 }
 
+static bool fits_in_step(const struct part *p)
+{
+    struct buf encoded = {0};
+    extents_encode(part_extents(p), &encoded);
+    bool fits = encoded.size <= EXTENTS_SIZE_MAX;
+    buf_deinit(&encoded);
+    return fits;
+}
+
 /* Advances an upload's stage to match the replicated state. Returns false if the upload is over. */
 static bool follow_upload(struct member *m, struct tier_open_upload *u)
 {
@@ -191,6 +204,10 @@ static bool follow_upload(struct member *m, struct tier_open_upload *u)
     }
     if (u->stage == TIER_UPLOAD_PLANNED) {
         set_stage(u, TIER_UPLOAD_BEGUN);
+        if (part_of(m, u) != NULL && !fits_in_step(part_of(m, u))) {
+            fail_upload(m, u,
+                        "the part has rows of too many tables for one log entry, and stays local");
+        }
     }
     if (u->stage == TIER_UPLOAD_FAILED) {
         return true;
@@ -332,7 +349,12 @@ void tier_cooling_put_steps(struct member *m, bool is_proposed, struct buf *step
         } else if (u->stage != TIER_UPLOAD_PLANNED || u->proposal_count > 0) {
             continue;
         }
+        size_t size_before = steps->size;
         tier_step_put(steps, &step);
+        if (steps->size > STEPS_SIZE_MAX) { /* the next checkpoint takes it */
+            steps->size = size_before;
+            continue;
+        }
         u->proposal_count += is_proposed ? 1 : 0;
     }
 }
