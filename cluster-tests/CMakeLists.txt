@@ -163,6 +163,7 @@ cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIME
 # Security
 cluster_c_test(cluster-tests.input security/input.c BUSY)
 cluster_python_test(erasure security/erasure.py LONG)
+cluster_python_test(ended-rewrite sql/sql_ended_rewrite.py LABELS nightly)
 cluster_python_test(login security/test_login.py BUSY SKIP_CODE CLASSES Rights Migration)
 cluster_python_test(login security/test_login.py SKIP_CODE CLASSES Lifecycle CutOff)
 cluster_python_test(sql_users security/sql_users.py BUSY SKIP_CODE)

@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "tsdb/core/id_array.h"
 #include "tsdb/state/db.h"
+#include "tsdb/tsdb_series.h"
 
 #include <inttypes.h>
 #include <pthread.h>
@@ -66,6 +67,11 @@ bool loaded_series_lack_room(const struct loaded_series *l)
 {
     uint64_t budget = l != NULL ? atomic_load(&l->db->series_budget) : 0;
     return budget > 0 && atomic_load(&l->db->series_memory) >= budget;
+}
+
+bool loaded_series_near_limit(const struct loaded_series *l)
+{
+    return l != NULL && tsdb_series_are_near_limit(l->db);
 }
 
 static uint64_t size_max(const struct tsdb *db)

@@ -16,6 +16,8 @@ void loaded_series_unref(struct loaded_series *l);         /* NULL is fine */
 
 /* Whether the series in memory have reached their budget. False for NULL. */
 bool loaded_series_lack_room(const struct loaded_series *l);
+/* The same for tsdb_series_are_near_limit(). */
+bool loaded_series_near_limit(const struct loaded_series *l);
 
 /* Estimates whether all ended series with rows in the inclusive range would fit. */
 bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t from, int64_t until);

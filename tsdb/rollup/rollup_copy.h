@@ -3,7 +3,7 @@
  * which reads the rewritten table.
  *
  * The new table may have other tags. Each old series therefore gets its new tags first, and the
- * series are sorted by those. Series that then have the same tags become one, and their buckets are
+ * series are sorted by those, in batches. Series that then have the same tags become one, and their buckets are
  * merged. No view reads a tag that changes, so it shows the same groups as before.
  *
  * The first record has only the frozen boundary. One thread at a time. */
@@ -14,7 +14,7 @@
 
 struct rollup_copy;
 
-/* 'v' must outlive the copy, and 'view' must belong to its catalog. */
+/* 'v' and 'tags' must outlive the copy, and 'view' must belong to its catalog. */
 struct rollup_copy *rollup_copy_open(const struct tsdb_view *v, const struct table *view,
                                      const struct rollup_tag_source *tags, size_t tag_count,
                                      struct rollup_engine *engine);

@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/ended_scan.h"
@@ -50,14 +51,13 @@ struct found_table {
 struct retire_search {
     enum state state;
     uint64_t began_index;
-    uint64_t generation;        /* that of a found table, unless it is hurried */
+    uint64_t generation;        /* that of a found table, except for views and rewrites */
     uint64_t memory_generation; /* the oldest in memory when this search began */
     uint64_t next_generation;   /* the one that was active when this search began */
     uint64_t erasure_index;     /* the last erasure request that a search has taken up */
     bool erases;
     bool is_urgent;
     bool is_near_limit;
-    bool hurries_hidden;
     uint64_t table_id; /* FINDING: with 'series_id', where to resume */
     uint64_t series_id;
     size_t table_at; /* MEASURING: with 'series_at', where to resume */
@@ -274,21 +274,33 @@ static size_t min_count(const struct version *v)
     return (size_t)settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
 }
 
-static bool is_hurried(const struct retire_search *s, const struct table *t)
+/* Near a limit, returns the table with ended series that a rewrite copies into 't'. It is the last
+ * one that the same session has closed. NULL: there is none, or no need to hurry. */
+static const struct table *original_of(const struct retire_search *s, const struct version *v,
+                                       const struct table *t)
 {
-    return s->hurries_hidden && t->declared.is_filling;
+    const struct table *found = NULL;
+    bool hurries = s->is_near_limit && t->declared.is_filling &&
+                   settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER) > 0;
+    for (size_t i = 0; hurries && i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
+        const struct table *c = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
+        if (table_is_base_table(c) && series_set_ended(c->series) != NULL &&
+            c->declared.closed_lease == t->declared.closed_lease &&
+            (found == NULL || c->declared.closed_index > found->declared.closed_index)) {
+            found = c;
+        }
+    }
+    return found;
 }
 
 /* Returns the time before which the rows of an ended series lie; INT64_MIN: none retires. */
-static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const struct table *t,
-                         bool hurries)
+static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const struct table *t)
 {
     int64_t after_ms = settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER);
     if (after_ms > 0 && min_count(v) == 0) {
         return INT64_MAX;
     }
-    if (after_ms == 0 || (!hurries && series_set_count(t->series) < min_count(v)) ||
-        table_time_unit_ns(t) == 0) {
+    if (after_ms == 0 || series_set_count(t->series) < min_count(v) || table_time_unit_ns(t) == 0) {
         return INT64_MIN;
     }
     int64_t newest = INT64_MIN;
@@ -297,9 +309,6 @@ static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const s
             const struct extent *x = extents_find(part_extents(v->parts->items[i][j]), t->id);
             newest = x != NULL && x->time_last > newest ? x->time_last : newest;
         }
-    }
-    if (hurries && newest == INT64_MIN) {
-        return INT64_MAX;
     }
     int64_t now_ms = (int64_t)(tsdb_commit_time_us(db) / 1000);
     int64_t end_ms = table_time_ms(t, newest);
@@ -358,7 +367,11 @@ static bool find_series(struct retire_search *s, const struct tsdb_view *v, cons
 {
     struct found_table *f = &s->tables[s->table_count];
     struct id_list *found = &f->series;
-    bool hurries = is_hurried(s, t);
+    const struct table *original = original_of(s, v->version, t);
+    bool hurries = original != NULL;
+    if (!hurries && cutoff == INT64_MIN) {
+        return true;
+    }
     f->generation = hurries ? s->memory_generation : s->generation;
     f->awaits_flush |= hurries && series_set_woken_count(t->series, s->began_index) > 0;
     struct probe p = open_probe(v, t);
@@ -368,9 +381,12 @@ static bool find_series(struct retire_search *s, const struct tsdb_view *v, cons
          at++, (*left)--) {
         const struct series *series = series_set_at(t->series, at);
         s->series_id = series->id + 1;
+        if (hurries && series_set_find(original->series, series->hash, series->key) != NULL) {
+            continue;
+        }
         if (!is_quiet(&p, series, f->generation)) {
-            f->awaits_flush = f->awaits_flush || (hurries && ends_before(&p, series, cutoff));
-        } else if (ends_before(&p, series, cutoff)) {
+            f->awaits_flush |= hurries;
+        } else if (hurries || ends_before(&p, series, cutoff)) {
             id_list_add(found, series->id);
         }
     }
@@ -423,7 +439,7 @@ static void end_table(struct retire_search *s, const struct tsdb_view *v, const 
 {
     struct found_table *f = &s->tables[s->table_count];
     size_t share = s->is_near_limit ? ENDED_SHARE_NEAR_LIMIT : ENDED_SHARE;
-    if (min_count(v->version) > 0 && !is_hurried(s, t) &&
+    if (min_count(v->version) > 0 && original_of(s, v->version, t) == NULL &&
         f->series.count < series_set_count(t->series) / share &&
         f->series.count < RETIREMENT_SERIES_MAX) {
         f->series.count = 0;
@@ -453,12 +469,8 @@ static void find(struct retire_search *s, const struct tsdb *db, const struct ts
             s->series_id = 0;
             clear_table(&s->tables[s->table_count]);
         }
-        if (t->is_store) {
-            done = find_twins(s, v->version, t, &left);
-        } else {
-            int64_t cutoff = cutoff_of(db, v->version, t, is_hurried(s, t));
-            done = cutoff == INT64_MIN || find_series(s, v, t, cutoff, &left);
-        }
+        done = t->is_store ? find_twins(s, v->version, t, &left)
+                           : find_series(s, v, t, cutoff_of(db, v->version, t), &left);
         if (done) {
             end_table(s, v, t);
         }
@@ -577,7 +589,6 @@ static void begin_search(struct retire_search *s, struct tsdb *db, const struct 
     s->erasure_index = db->sweep_wanted_index;
     s->is_urgent = s->erases;
     s->is_near_limit = tsdb_series_are_near_limit(db);
-    s->hurries_hidden = s->is_near_limit && db->has_ended;
 }
 
 void retire_search_step(struct retire_search *s, struct tsdb *db, const struct tsdb_view *v,

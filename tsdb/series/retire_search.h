@@ -10,8 +10,8 @@
  * ts.series.retire_after before the table's newest row or the present. So a backfill keeps its series.
  * Retiring copies the indexes of a table, and therefore waits until a quarter of it has ended.
  * Near a limit on series, a sixteenth is enough. The twins of a materialized view follow their series.
- * The hidden table of a rewrite gets all ended series again, so near a limit it does not count as a
- * backfill, and any number of its series retire.
+ * The hidden table of a rewrite gets all ended series again. Near a limit, it keeps only
+ * those whose keys are in memory in the original table.
  *
  * A series whose rows cannot be read stays. No step waits for the object store. One thread at a time. */
 #ifndef TIDEMARK_TSDB_SERIES_RETIRE_SEARCH_H

@@ -3,6 +3,7 @@
  * memory budget. */
 #include "tsdb/tsdb_series.h"
 
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/series/series_growth.h"
 #include "tsdb/state/db.h"
@@ -90,6 +91,12 @@ bool tsdb_series_are_near_limit(struct tsdb *db)
     const struct table *largest =
         is_near(usage.count, limits.table_count_max) ? series_largest_table(v->catalog) : NULL;
     near |= largest != NULL && is_near(series_set_count(largest->series), limits.table_count_max);
+    /* That leaves out the hidden tables of rewrites, which are closed. */
+    for (size_t i = 0; !near && i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
+        const struct table *t = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
+        near =
+            table_counts_series(t) && is_near(series_set_count(t->series), limits.table_count_max);
+    }
     for (size_t i = 0; !near && i < catalog_database_count(v->catalog); i++) {
         struct quota_meter m =
             quota_meter_of(v->catalog, bytes_str(catalog_database(v->catalog, i)), QUOTA_SERIES);

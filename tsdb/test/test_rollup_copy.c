@@ -2,6 +2,7 @@
 #include "tsdb/rollup/rollup_copy.h"
 
 #include "tsdb/rollup/rollup_words.h"
+#include "tsdb/test/fixture_ended.h"
 #include "tsdb/test/rollup_fixture.h"
 
 /* "START:ROWS " for each bucket, and "| " after each record. */
@@ -60,5 +61,25 @@ TEST(rollup_copy, merges_the_series_that_get_the_same_tags)
     expect_copy(&f, 0, "");
     rollups_freeze_stored(&f.db->versions.current->rollups, FINE, 99);
     expect_copy(&f, 0, "100:0 | 0:1 20:2 | ");
+    fixture_close(&f);
+}
+
+TEST(rollup_copy, takes_ended_series_beyond_the_budget_in_batches)
+{
+    struct fixture f = open_hosts(100, 0);
+    struct buf each = {0};
+    add_view(&f, "fine", FINE, SOURCE_ID, FINE_WIDTH);
+    advance(&f, 300);
+    (void)refresh(&f);
+    rollups_freeze_stored(&f.db->versions.current->rollups, FINE, 99);
+    retire_all(&f);
+    tsdb_series_set_budget(f.db, 1);
+    expect_copy(&f, 0, "100:0 | 10:100 | ");
+    for (unsigned i = 0; i <= 100; i++) {
+        buf_printf(&each, "%s | ", i == 0 ? "100:0" : "10:1");
+    }
+    buf_put_u8(&each, 0);
+    expect_copy(&f, 1, (const char *)each.data);
+    buf_deinit(&each);
     fixture_close(&f);
 }

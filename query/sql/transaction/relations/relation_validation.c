@@ -10,6 +10,7 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_edit.h"
 
 /* The first row of a validation query, if there is one, formatted for an error message. */
@@ -115,14 +116,26 @@ static void put_fields(struct sql_inner *inner, const struct constraint *k, cons
     }
 }
 
+/* A scan that groups holds all its ended series in memory. OFFSET makes it a scan of rows, which
+ * takes them one window at a time. */
+static void put_rows(struct sql_inner *inner, const struct table *t)
+{
+    bool has_ended = series_set_ended(t->series) != NULL;
+    buf_printf(&inner->text, " FROM %s", has_ended ? "(SELECT * FROM " : "");
+    sql_inner_put_table(inner, t);
+    if (has_ended) {
+        buf_printf(&inner->text, " OFFSET 0) AS ");
+        sql_inner_put_name(inner, t->name);
+    }
+}
+
 /* Appends a query that groups the table by the constraint's key, over the rows that could violate
  * the constraint. */
 static void put_keys(struct sql_inner *inner, const struct table *t, const struct constraint *k)
 {
     buf_printf(&inner->text, "SELECT ");
     put_fields(inner, k, "", "", ", ");
-    buf_printf(&inner->text, " FROM ");
-    sql_inner_put_table(inner, t);
+    put_rows(inner, t);
     buf_printf(&inner->text, " WHERE ");
     /* Evaluate the index condition as for a new row: even if the key is null, and with nanosecond
      * times. */

@@ -241,13 +241,15 @@ static void load(const struct view_successors *s, const struct table *hidden, st
 }
 
 static void copy_buckets(const struct view_successors *s, const struct table *view,
-                         const struct table *hidden, const struct rollup_tag_source *tags)
+                         const struct table *hidden, const struct rollup_tag_source *tags,
+                         struct rewrite_pace *pace)
 {
     struct sql_context *c = s->x->context;
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
     struct rollup_copy *copy =
         rollup_copy_open(s->x->view, view, tags, s->added->tag_count, engine);
     struct buf body = {0};
+    size_t count = 0;
     for (bool done = false; !done && sql_continue(c);) {
         struct bytes record = {0};
         struct err e;
@@ -257,9 +259,12 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
         }
         if (record.size > 0) {
             rollup_change_put_record(&body, record);
+            count++;
         }
-        if (body.size >= LOAD_SIZE || (done && body.size > 0)) {
+        if (body.size >= LOAD_SIZE || (count > 0 && (done || count == pace->slice_series))) {
             load(s, hidden, &body);
+            rewrite_pace_wait(pace, s->x);
+            count = 0;
         }
     }
     buf_deinit(&body);
@@ -269,7 +274,7 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
 
 /* A replacement view keeps the old retention cutoff, so that the remainder of an expired bucket
  * stays hidden. */
-bool view_successors_copy(struct view_successors *s)
+bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace)
 {
     struct sql_execution *x = s->x;
     const struct rollup_tag_source *tags = tag_sources(s);
@@ -285,7 +290,7 @@ bool view_successors_copy(struct view_successors *s)
         }
         item->hidden_index = sql_relation_begin_hidden(x, hidden, s->removed);
         if (item->hidden_index != 0) {
-            copy_buckets(s, view, hidden, tags);
+            copy_buckets(s, view, hidden, tags, pace);
         }
         table_unref(hidden);
     }

@@ -13,6 +13,7 @@
 #ifndef TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 #define TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 
+#include "sql/transaction/relations/rewrite_pace.h"
 #include "sql/transaction/sql_relations.h"
 
 struct view_successors {
@@ -29,7 +30,7 @@ bool view_successors_begin(struct view_successors *s);
 /* These test for and copy frozen buckets, using the execution's read view, from which the rows were
  * copied. Before the copy, all rows must be in the hidden table. */
 bool view_successors_need_copy(const struct view_successors *s);
-bool view_successors_copy(struct view_successors *s);
+bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace);
 bool view_successors_exchange(struct view_successors *s);
 
 #endif
