@@ -15,6 +15,7 @@
 #include "proto/cluster_version.h"
 #include "proto/row_change.h"
 #include "proto/wire.h"
+#include "sim/table_request.h"
 #include "sim/world.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/vacuum/vacuum.h"
@@ -113,29 +114,6 @@ static enum err_code read_accounts(struct bank *b, struct node *n, struct statem
 
 /* --- commands --- */
 
-static void put_definition(struct buf *out, uint32_t field, const char *name, enum value_type type)
-{
-    size_t mark = wire_begin(out, field);
-    wire_put_str(out, 1, name);
-    wire_put_uint(out, 2, type);
-    wire_put_uint(out, 3, 1);
-    wire_put_uint(out, 4, field == 4 ? 1 : 0);
-    wire_end(out, mark);
-}
-
-/* Encodes the table's definition. The database is created by client.c. */
-static void make_table(struct buf *out)
-{
-    size_t table = wire_begin(out, 1);
-    wire_put_str(out, 1, "sim");
-    wire_put_str(out, 2, "bank");
-    put_definition(out, 3, "ts", VALUE_TIMESTAMP);
-    put_definition(out, 3, "balance", VALUE_INT64);
-    put_definition(out, 4, "account", VALUE_INT64);
-    wire_end(out, table);
-    wire_put_uint(out, 2, 1);
-}
-
 static void put_row(struct buf *out, size_t number, struct account a)
 {
     wire_put_str(out, 2, "sim");
@@ -198,7 +176,7 @@ static enum command_kind make_command(struct bank *b, const struct statement *s,
                                       struct buf *out)
 {
     if (s->table_id == 0) {
-        make_table(out);
+        table_request_put(out, "bank", "balance", "account");
         return COMMAND_CREATE_TABLE;
     }
     if (s->row_count > 0 && random_chance(&b->random, 1, TRANSFERS_PER_VACUUM)) {

@@ -18,6 +18,7 @@
 #include "proto/cluster_version.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
+#include "sim/table_request.h"
 #include "sim/world.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan.h"
@@ -56,26 +57,16 @@ static size_t row_count(uint64_t k)
     return 1 + (size_t)(k * 7 % ROWS_MAX);
 }
 
-static void put_named(struct buf *out, uint32_t field, const char *name, unsigned type, bool key)
-{
-    size_t mark = wire_begin(out, field);
-    wire_put_str(out, 1, name);
-    wire_put_uint(out, 2, type);
-    wire_put_uint(out, 3, key ? 1 : 0);
-    wire_put_uint(out, 4, key && field == 4 ? 1 : 0);
-    wire_end(out, mark);
-}
-
 /* Encodes a table's definition. The database is created by client.c. */
 static void make_table(struct buf *out, const char *name)
 {
     size_t table = wire_begin(out, 1);
     wire_put_str(out, 1, "sim");
     wire_put_str(out, 2, name);
-    put_named(out, 3, "ts", VALUE_TIMESTAMP, true);
-    put_named(out, 3, "v", VALUE_INT64, false);
-    put_named(out, 4, "key", VALUE_STRING, true);
-    put_named(out, 4, "last", VALUE_INT64, false);
+    table_request_put_field(out, TABLE_REQUEST_COLUMN, "ts", VALUE_TIMESTAMP, true);
+    table_request_put_field(out, TABLE_REQUEST_COLUMN, "v", VALUE_INT64, false);
+    table_request_put_field(out, TABLE_REQUEST_TAG, "key", VALUE_STRING, true);
+    table_request_put_field(out, TABLE_REQUEST_TAG, "last", VALUE_INT64, false);
     wire_end(out, table);
     wire_put_uint(out, 2, 1);
 }

@@ -7,6 +7,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "proto/write_builder.h"
+#include "sim/table_request.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/rollup/rollup_twins.h"
@@ -77,7 +78,7 @@ static void on_answer(struct member_request *request, const struct member_reply 
 {
     struct retirer *r = (struct retirer *)request;
     r->asked = false;
-    if (reply->code != ERR_OK && reply->code != ERR_EXISTS) {
+    if (reply->code != ERR_OK) {
         return;
     }
     if (r->kind == COMMAND_WRITE) {
@@ -94,28 +95,6 @@ static void on_checkpoint(struct member_request *request, const struct member_re
     (void)reply;
     ((struct retirer *)((uintptr_t)request - offsetof(struct retirer, checkpoint)))
         ->awaits_checkpoint = false;
-}
-
-static void put_field(struct buf *out, uint32_t field, const char *name, enum value_type type)
-{
-    size_t mark = wire_begin(out, field);
-    wire_put_str(out, 1, name);
-    wire_put_uint(out, 2, type);
-    wire_put_uint(out, 3, 1);
-    wire_put_uint(out, 4, field == 4 ? 1 : 0);
-    wire_end(out, mark);
-}
-
-/* The database is created by client.c. */
-static void make_table(struct buf *out)
-{
-    size_t table = wire_begin(out, 1);
-    wire_put_str(out, 1, "sim");
-    wire_put_str(out, 2, "ended");
-    put_field(out, 3, "ts", VALUE_TIMESTAMP);
-    put_field(out, 3, "v", VALUE_INT64);
-    put_field(out, 4, "key", VALUE_INT64);
-    wire_end(out, table);
 }
 
 static unsigned choose_key(struct retirer *r, char text[KEY_SIZE])
@@ -170,7 +149,7 @@ static enum command_kind make_command(struct retirer *r, struct buf *body)
         return COMMAND_SET_SETTING;
     }
     if (r->prepared == SETTING_COUNT) {
-        make_table(body);
+        table_request_put(body, "ended", "v", "key");
         return COMMAND_CREATE_TABLE;
     }
     if (random_chance(&r->random, 1, 12)) {
