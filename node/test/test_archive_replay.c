@@ -3,6 +3,8 @@
 
 #include "node/test/solo_archive.h"
 #include "proto/cluster_version.h"
+#include "tsdb/series/retirement.h"
+#include "tsdb/tsdb_series.h"
 
 #define SECOND_FILE "/archive/000000010000000000000002"
 
@@ -182,4 +184,54 @@ TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
     EXPECT_CONTAINS(e.text, "although 000000010000000000000003-");
     solo_close(&s);
+}
+
+static void await_retirement(struct solo *s)
+{
+    for (unsigned i = 0; i < 8 && tsdb_series_memory(member_tsdb(s->member)) > 0; i++) {
+        solo_checkpoint(s);
+    }
+    REQUIRE_UINT(tsdb_series_memory(member_tsdb(s->member)), 0);
+}
+
+static void expect_restored_series(struct solo *s, const char *point, long rows, uint64_t series)
+{
+    struct err e;
+    REQUIRE(solo_restored_rows(s, (struct restore_target){RESTORE_TO_NAME, 0, point}, &e) == rows);
+    struct catalog *c = tsdb_catalog(member_tsdb(s->member));
+    EXPECT_UINT(retirement_total(c), series);
+    catalog_unref(c);
+}
+
+/* The second round starts from a backup that has an ended file. */
+TEST(archive_replay, retirements_wakes_and_refusals_of_series_replay_alike)
+{
+    for (unsigned round = 0; round < 2; round++) {
+        struct solo s;
+        solo_open_archiving_at(&s, 2, CLUSTER_VERSION_5);
+        EXPECT_OK(solo_set(&s, "ts.series.retire_after", "1ms"));
+        EXPECT_OK(solo_set(&s, "ts.series.retire_min_count", "0"));
+        EXPECT_OK(solo_set(&s, "ts.series.retire_interval", "100ms"));
+        EXPECT_OK(solo_write_series(&s, 10, 20));
+        await_retirement(&s);
+        if (round == 1) {
+            REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/backup", "/first", NULL));
+            solo_back_up(&s);
+        }
+        solo_point(&s, "ended");
+        EXPECT_OK(solo_set(&s, "ts.series.max_count", "5"));
+        EXPECT_ERR(solo_write_series(&s, 100, 26), ERR_FULL);
+        await_retirement(&s);
+        EXPECT_OK(solo_write_series(&s, 10, 23)); /* replaces 20 rows */
+        solo_point(&s, "woken");
+        await_retirement(&s);
+        EXPECT_OK(solo_write_key(&s, bytes_str("k3"), 500));
+        solo_point(&s, "again");
+        solo_checkpoint(&s);
+        expect_restored_series(&s, "ended", 21, 21);
+        EXPECT_UINT(tsdb_series_memory(member_tsdb(s.member)), 0);
+        expect_restored_series(&s, "woken", 24, 24);
+        expect_restored_series(&s, "again", 25, 24);
+        solo_close(&s);
+    }
 }

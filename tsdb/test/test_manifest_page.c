@@ -5,6 +5,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/repair/manifest_rebuild.h"
 #include "tsdb/test/fixture_pages.h"
+#include "tsdb/test/fixture_snapshot.h"
 
 static void corrupt_file(struct fixture *f, size_t number)
 {
@@ -96,26 +97,8 @@ TEST(manifest_page, a_salvage_and_a_restore_lose_nothing_with_one_copy_of_each_p
 TEST(manifest_page, a_snapshot_carries_the_pages)
 {
     struct fixture f = open_with_pages();
-    struct buf manifest = {0};
-    struct tsdb_install *install = NULL;
-    struct tsdb_file file;
-    uint64_t offset = 0;
-    read_manifest(&f, &manifest);
-    const struct tsdb_install_options options = {
-        .io = f.io, .dir = "peer", .index = f.index, .manifest = buf_bytes(&manifest)};
-    REQUIRE_OK(tsdb_install_begin(&options, &install, &f.err));
-    while (tsdb_install_next(install, &file, &offset)) {
-        char path[IO_PATH_MAX];
-        struct buf data = {0};
-        REQUIRE_OK(io_join(path, "tsdb", file.name, &f.err));
-        REQUIRE_OK(io_read_file(f.io, path, LIMIT_MIB, &data, &f.err));
-        REQUIRE_OK(tsdb_install_chunk(install, file.name, 0, buf_bytes(&data), &f.err));
-        buf_deinit(&data);
-    }
-    EXPECT_OK(tsdb_install_finish(install, &f.index, &f.term, &f.err));
-    tsdb_install_close(install);
+    install_snapshot(&f, "peer");
     expect_state_in(&f, "peer");
-    buf_deinit(&manifest);
     fixture_close(&f);
 }
 

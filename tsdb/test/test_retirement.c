@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/test/fixture_ended.h"
+#include "tsdb/test/fixture_snapshot.h"
 #include "tsdb/test/fixture_vacuum.h"
 
 static bool keeps_written(unsigned weaken)
@@ -91,6 +92,45 @@ static bool merges_alike(unsigned weaken)
 TEST(retirement, y6_a_restart_during_a_merge_gives_the_same_bytes)
 {
     expect_rule(merges_alike, ENDED_WEAKEN_MERGE_PAUSE);
+}
+
+/* While a merge goes on, ended series wake and lose rows, and a list names active ones. */
+static struct fixture open_merging(void)
+{
+    struct fixture f = open_ended(40, 0);
+    EXPECT_OK(put_hosts(&f, 40, 100, 20));
+    start_vacuum(&f, true);
+    EXPECT_OK(checkpoint(&f, NULL));
+    EXPECT_OK(put_hosts(&f, 0, 2, 50));
+    EXPECT_OK(delete_rows(&f, "host", "h7", 0, 20));
+    struct buf body = make_retirement(&f);
+    make_checkpoint_beside(&body);
+    retire_with(&f, body);
+    REQUIRE(tsdb_compaction_index(f.db) != 0);
+    REQUIRE(series_set_woken_count(table_m(&f)->series, UINT64_MAX) == 2);
+    return f;
+}
+
+TEST(retirement, y6_a_snapshot_installed_during_a_merge_gives_the_same_bytes)
+{
+    struct fixture f = open_merging();
+    struct fixture peer = open_merging();
+    install_snapshot(&peer, "peer");
+    tsdb_close(peer.db);
+    REQUIRE_OK(io_rename(peer.io, "tsdb", "old", &peer.err));
+    REQUIRE_OK(io_rename(peer.io, "peer", "tsdb", &peer.err));
+    REQUIRE_OK(tsdb_open(
+        &(struct tsdb_options){.io = peer.io, .dir = "tsdb", .checkpoint_index = peer.index},
+        &peer.db, &peer.err));
+    EXPECT_UINT(tsdb_compaction_index(peer.db), tsdb_compaction_index(f.db));
+    for (unsigned i = 0; i < 3; i++) {
+        retire_with(&peer, make_retirement(&f));
+        retire_with(&f, make_retirement(&f));
+        expect_same_manifest(&f, &peer);
+    }
+    EXPECT_UINT(count_lines(scan_all(&peer)), 101);
+    fixture_close(&peer);
+    fixture_close(&f);
 }
 
 TEST(retirement, one_series_wakes_and_one_retires_in_the_same_series_file)
