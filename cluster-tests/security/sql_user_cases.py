@@ -213,6 +213,8 @@ CASES = [
 
     Case("export into csv", 'EXPORT INTO CSV "nodelocal://1/{unique}" FROM TABLE t', ADMIN),
     # The admin gets as far as the missing file or the empty input.
+    *[Case(f"restore {kind}", f"RESTORE {kind} t FROM BACKUP 'nodelocal://1/none'", ADMIN,
+           result="58P01") for kind in ("table", "view", "materialized view", "database")],
     Case("import database", 'IMPORT DATABASE CSV DATA ("nodelocal://1/none")', ADMIN,
          result="58P01"),
     Case("import table", 'IMPORT TABLE CREATE USING "nodelocal://1/none/meta.sql"', ADMIN,

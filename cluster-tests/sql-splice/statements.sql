@@ -47,6 +47,11 @@ IMPORT INTO t (ts, v, k) CSV DATA ("nodelocal://1/monday", "nodelocal://1/one") 
 IMPORT TABLE CREATE USING "nodelocal://1/monday/meta.sql" CSV DATA ("nodelocal://1/monday") WITH into_db = 'other'
 IMPORT DATABASE CSV DATA ("nodelocal://1/all") WITH meta_only, into_db = 'n'
 IMPORT FROM STDIN INTO mixed
+RESTORE TABLE mixed
+RESTORE TABLE t AS n FROM CHECKPOINT 1
+RESTORE VIEW n
+RESTORE MATERIALIZED VIEW n FROM BACKUP '/none'
+RESTORE DATABASE other AS n FROM BACKUP 'nodelocal://1/all'
 
 -- Definitions
 DROP TABLE IF EXISTS n; CREATE TABLE n (ts timestamptz(3) NOT NULL, v uint64, s varchar(4) NULL, raw varbytes(2)) TAGS (k int2 NOT NULL, g nchar(3)) PRIMARY TAGS (k) RETENTIONS 36500d; INSERT INTO n (ts, k, v, s) VALUES (now(), 1, 2, 'a'); SELECT * FROM n

@@ -7,6 +7,7 @@ export must give the same buckets as its directories.
 """
 
 import contextlib
+import shutil
 import signal
 import unittest
 from urllib.parse import quote
@@ -82,7 +83,11 @@ class Upgrade(unittest.TestCase):
         c.psql("CREATE DATABASE dumped")
         c.psql(dump, database="dumped")
         c.run_with(NEW, "import", f"{c.folder}/export", "--database", "imported")
-        for database in ("dumped", "imported"):
+        shutil.copytree(f"{c.folder}/backup", f"{c.data(0)}/extern/b")
+        c.psql("RESTORE DATABASE defaultdb AS restored FROM BACKUP 'nodelocal://1/b'")
+        self.assertEqual(c.psql("RESTORE TABLE sites AS old FROM BACKUP 'nodelocal://1/b'"),
+                         "old|t|1|0")
+        for database in ("dumped", "imported", "restored"):
             self.assertEqual(c.psql(BUCKETS, database=database), self.buckets)
         node = SqlCluster(NEW)
         execute(f"{NEW}/tidemarkd", "restore", f"{c.folder}/backup", node.data(0), "--name=n1",

@@ -180,19 +180,19 @@ enum err_code backup_series_load(const struct backup_series *s, size_t position,
 }
 
 enum err_code backup_series_read(const struct backup_series *s, const char *name,
-                                 const struct backup_chunk *chunk, struct buf *out, struct err *e)
+                                 const struct backup_chunk *chunk, struct object_range range,
+                                 struct buf *out, struct err *e)
 {
     char key[BACKUP_CHUNK_KEY_SIZE];
     char url[IO_PATH_MAX];
     struct object_info info;
     (void)backup_series_chunk_url(s, backup_chunk_key(name, chunk, key), url);
     buf_reset(out);
-    enum err_code code = object_store_get(
-        s->store, url, (struct object_range){0, (size_t)chunk->size}, out, &info, e);
+    enum err_code code = object_store_get(s->store, url, range, out, &info, e);
     if (code == ERR_NOT_FOUND) {
         return err_set(e, ERR_CORRUPT, "%s is missing", url);
     }
-    if (code == ERR_OK && (info.size != chunk->size || out->size != chunk->size)) {
+    if (code == ERR_OK && (info.size != chunk->size || out->size != range.size)) {
         buf_reset(out);
         return err_set(e, ERR_CORRUPT, "%s has %" PRIu64 " bytes instead of %" PRIu64, url,
                        info.size, chunk->size);
@@ -209,7 +209,9 @@ enum err_code backup_series_verify(struct backup_series *s, const Tidemark__V1__
     for (size_t i = 0; i < chunks->count && code == ERR_OK; i++) {
         code = s->lock.store != NULL ? bucket_lock_keep(&s->lock, e) : ERR_OK;
         if (code == ERR_OK) {
-            code = backup_series_read(s, file->name, &chunks->items[i], &bytes, e);
+            code = backup_series_read(s, file->name, &chunks->items[i],
+                                      (struct object_range){0, (size_t)chunks->items[i].size},
+                                      &bytes, e);
         }
         if (code == ERR_OK) {
             content_hash_add(&hash, buf_bytes(&bytes));

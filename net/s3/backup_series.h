@@ -61,10 +61,11 @@ MUST_CHECK enum err_code backup_series_list_chunks(const struct backup_series *s
  * record is malformed. */
 MUST_CHECK enum err_code backup_series_load(const struct backup_series *s, size_t position,
                                             struct backup_record *out, struct err *e);
-/* Downloads a chunk into 'out', replacing its content. ERR_CORRUPT: the chunk is missing or has
- * another size. */
+/* Downloads a range within a chunk into 'out', replacing its content. ERR_CORRUPT: the chunk is
+ * missing or has another size. */
 MUST_CHECK enum err_code backup_series_read(const struct backup_series *s, const char *name,
-                                            const struct backup_chunk *chunk, struct buf *out,
+                                            const struct backup_chunk *chunk,
+                                            struct object_range range, struct buf *out,
                                             struct err *e);
 /* Downloads a file and compares its hash. Only ERR_CORRUPT means that the file is bad. Other errors
  * leave that unknown. */

@@ -21,6 +21,7 @@ struct bucket_io {
     struct backup_series series;
     struct backup_record backup; /* the attached backup; zeroed if there is none */
     size_t opened;               /* the position of the backup's file that was opened last */
+    size_t read_size_max;        /* 0: whole chunks are read */
 };
 
 /* An archive file, a file of the backup, or else bytes in memory. */
@@ -65,8 +66,13 @@ static enum err_code load_chunk(struct bucket_file *f, uint64_t offset, struct e
     while (offset >= f->chunks->items[i].offset + f->chunks->items[i].size) {
         i++;
     }
-    f->window_offset = f->chunks->items[i].offset;
-    return backup_series_read(&f->owner->series, f->name, &f->chunks->items[i], &f->window, e);
+    const struct backup_chunk *chunk = &f->chunks->items[i];
+    uint64_t size = f->owner->read_size_max > 0 ? f->owner->read_size_max : chunk->size;
+    uint64_t start = (offset - chunk->offset) / size * size;
+    const struct object_range range = {
+        start, (size_t)(size < chunk->size - start ? size : chunk->size - start)};
+    f->window_offset = chunk->offset + start;
+    return backup_series_read(&f->owner->series, f->name, chunk, range, &f->window, e);
 }
 
 static enum err_code read_at(struct file *file, uint64_t offset, void *dst, size_t size,
@@ -353,6 +359,11 @@ void bucket_io_close(struct bucket_io *b)
 struct io *bucket_io_io(struct bucket_io *b)
 {
     return &b->io;
+}
+
+void bucket_io_limit_reads(struct bucket_io *b, size_t size)
+{
+    b->read_size_max = size;
 }
 
 enum err_code bucket_io_attach_backup(struct bucket_io *b, const char *url, struct err *e)

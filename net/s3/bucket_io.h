@@ -19,6 +19,8 @@ struct bucket_io;
 struct bucket_io *bucket_io_open(struct object_store *store);
 void bucket_io_close(struct bucket_io *b);
 struct io *bucket_io_io(struct bucket_io *b);
+/* Makes each open file of the backup fetch and hold at most 'size' bytes, and not a whole chunk. */
+void bucket_io_limit_reads(struct bucket_io *b, size_t size);
 
 /* Makes the backup at 'url' (backup_series.h) readable as a directory. Call it at most once. */
 MUST_CHECK enum err_code bucket_io_attach_backup(struct bucket_io *b, const char *url,

@@ -221,11 +221,9 @@ void alerting_register_sql(void)
         {"show receivers", "SHOW", 0, NULL, bind_receivers, run_receivers},
     };
     static const struct sql_statement_set shows = {kinds, SQL_COUNT(kinds)};
-    static const struct sql_rule_hooks hooks = {{&rule_statements, &shows},
-                                                rule_export,
-                                                rule_warn_of_readers,
-                                                rule_warn_of_author,
-                                                rule_clear_database};
+    static const struct sql_rule_hooks hooks = {{&rule_statements, &shows}, rule_export,
+                                                rule_warn_of_readers,       rule_warn_of_author,
+                                                rule_clear_database,        rule_print_missing};
     static const struct sql_function function = {"test_receiver",
                                                  SQL_TEXT,
                                                  {SQL_TEXT},

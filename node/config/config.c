@@ -383,6 +383,14 @@ static enum err_code check_buckets(struct config *c, struct err *e)
                        "data-dir and external-dir must be local directories; "
                        "allow-buckets lets SQL use a bucket");
     }
+    for (const char *dir = c->backup_dirs; *dir != 0; dir += strspn(dir, ",")) {
+        if (*dir != '/') {
+            return err_set(e, ERR_INVALID,
+                           "backup-dirs takes absolute paths, separated by commas; allow-buckets "
+                           "lets RESTORE read a bucket");
+        }
+        dir += strcspn(dir, ",");
+    }
     if (object_url_check_slashes(c->archive_dir, e) != ERR_OK) {
         return err_wrap(e, "archive-dir");
     }

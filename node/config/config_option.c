@@ -64,6 +64,10 @@ static const struct config_option options[] = {
      .value_help = "DIR",
      .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
              "files, or off"},
+    {"backup-dirs", OPTION_TEXT, FIELD(backup_dirs), .fallback_help = "none",
+     .value_help = "DIR,...",
+     .help = "the directories from which the SQL statement RESTORE may read backups, besides "
+             "external-dir"},
     {"alertmanager", OPTION_RECEIVERS, FIELD(alertmanagers), .fallback_help = "none",
      .help = "receivers of alerts that are Alertmanagers; the flag and a name may repeat",
      .exact_variable = true},
@@ -78,7 +82,8 @@ static const struct config_option options[] = {
      .exact_variable = true},
     {"allow-buckets", OPTION_TEXT, FIELD(allow_buckets), .fallback_help = "none",
      .value_help = "URL,...",
-     .help = "the only places in which EXPORT and IMPORT may use a bucket, each as s3://bucket or "
+     .help = "the only places in which EXPORT, IMPORT and RESTORE may use a bucket, each as "
+             "s3://bucket or "
              "s3://bucket/prefix"},
     {"object-credentials", OPTION_TEXT, FIELD(object_credentials),
      .fallback_help = "as the variables AWS_* say", .value_help = "FILE",

@@ -208,6 +208,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .sql_address = strcmp(c->listen_sql, "off") == 0 ? NULL : c->listen_sql,
         .external_dir = strcmp(c->external_dir, "off") == 0 ? NULL : c->external_dir,
         .buckets = c->allow_buckets[0] != '\0' ? &h->sql_stores.stores : NULL,
+        .backups = &h->backup_reader.backups,
         .sql_may_be_taken = !c->listen_sql_given,
         .sql_memory_size = c->test_sql_memory,
         .sql_always_parallel = c->test_parallel,
@@ -224,6 +225,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .receivers = &c->receivers,
         .alert_speed = c->test_alert_speed,
     };
+    h->backup_reader = sql_backup_reader_of(c->backup_dirs, options.external_dir, options.buckets);
     enum err_code code = service_open(&options, &h->service, e);
     return code == ERR_OK ? ERR_OK : fail_to_listen(e, "clients");
 }

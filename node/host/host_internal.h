@@ -15,6 +15,7 @@
 #include "node/host/host_tls.h"
 #include "node/member/member.h"
 #include "node/service/service.h"
+#include "node/sql/sql_backup_reader.h"
 #include "rpc/peer_net.h"
 #include "s3/s3_store.h"
 
@@ -37,6 +38,7 @@ struct host {
     struct service *service;
     struct s3_stores archive_stores;
     struct s3_stores sql_stores;
+    struct sql_backup_reader backup_reader;
     size_t jobs_out;      /* jobs in flight, of both the member and the services */
     struct job give_back; /* the periodic job that returns freed memory to the OS */
     bool give_back_out;

@@ -138,7 +138,8 @@ static const struct rule *find(const struct rule_list *rules, uint64_t id)
 /* An import keeps a rule that cannot work yet, and warns of it. */
 static bool is_imported(struct sql_execution *x)
 {
-    return strncmp(sql_execution_words(x), "import", strlen("import")) == 0;
+    return strncmp(sql_execution_words(x), "import", strlen("import")) == 0 ||
+           strcmp(sql_execution_words(x), "restore database") == 0;
 }
 
 static int quoted_size(struct bytes text)
@@ -484,6 +485,41 @@ void rule_export(struct sql_execution *x, const char *database, struct buf *out)
              database);
     }
     rule_list_deinit(&rules);
+}
+
+/* A file of rules counts as a whole. */
+static bool has_like(const struct rule_list *rules, const struct rule *r)
+{
+    for (size_t i = 0; i < rules->count; i++) {
+        const struct rule *other = rules->items[i];
+        if (strcmp(other->file, r->file) == 0 &&
+            (r->file[0] != 0 || strcmp(other->name, r->name) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void rule_print_missing(struct sql_execution *x, const char *database, struct bytes stored,
+                        struct buf *out)
+{
+    struct rule_list live = {0};
+    struct rule_list missing = {0};
+    bool is_listed = rule_store_list(x->context, database, &live);
+    for (struct cursor in = cursor_of(stored); is_listed && in.size > 0;) {
+        struct rule *r = rule_decode(cursor_blob(&in));
+        if (r == NULL) {
+            WARN(x, "a rule of \"%s\" has an unknown format, and is not restored", database);
+        } else if (has_like(&live, r)) {
+            rule_unref(r);
+        } else {
+            rule_list_add(&missing, r);
+        }
+    }
+    rule_list_sort(&missing);
+    rule_print_all(&missing, out);
+    rule_list_deinit(&missing);
+    rule_list_deinit(&live);
 }
 
 /* The change may have taken effect, so an error here must not fail its statement. */

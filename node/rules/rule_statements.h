@@ -16,6 +16,8 @@ bool rule_fail_receiver(struct sql_context *c, struct bytes name);
 
 /* The hooks of sql/session/sql_rule_hooks.h. */
 void rule_export(struct sql_execution *x, const char *database, struct buf *out);
+void rule_print_missing(struct sql_execution *x, const char *database, struct bytes stored,
+                        struct buf *out);
 void rule_warn_of_readers(struct sql_execution *x, const struct table *t);
 void rule_warn_of_author(struct sql_execution *x, uint64_t user, const char *name);
 void rule_clear_database(struct sql_execution *x, const char *database);

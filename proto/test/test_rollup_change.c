@@ -117,6 +117,27 @@ TEST(rollup_change, a_discard_has_the_number_of_its_schema)
     buf_deinit(&body);
 }
 
+TEST(rollup_change, an_unfreeze_names_the_state_of_its_comparison)
+{
+    struct buf body = {0};
+    struct rollup_change change = {.action = ROLLUP_UNFREEZE, .index = 77};
+    rollup_change_put(&body, &change);
+    EXPECT_OK(rollup_change_read(buf_bytes(&body), &change, NULL));
+    EXPECT_UINT(change.action, TIDEMARK__LOG__V1__ROLLUP_CHANGE__ACTION__UNFREEZE);
+    EXPECT_UINT(change.index, 77);
+    buf_deinit(&body);
+}
+
+TEST(rollup_change, no_other_action_takes_an_index)
+{
+    for (enum rollup_action action = ROLLUP_AWAIT; action < ROLLUP_UNFREEZE; action++) {
+        struct buf body = make_body(action);
+        wire_put_uint(&body, PB_ROLLUP_CHANGE_INDEX, 1);
+        EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
+        buf_deinit(&body);
+    }
+}
+
 TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);

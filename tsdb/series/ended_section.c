@@ -4,6 +4,7 @@
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/series/retirement.h"
 #include "tsdb/state/db.h"
+#include "tsdb/tsdb_excerpt.h"
 
 static void put_table(const struct table *t, const struct ended_set *ended, struct buf *out)
 {
@@ -40,6 +41,7 @@ void ended_section_encode(const struct tsdb *db, struct buf *out)
     }
 }
 
+/* Without 'parts', it only skips the entry. */
 static enum err_code load_file(const struct part_set *parts, struct cursor *in,
                                struct ended_set *ended, struct err *e)
 {
@@ -49,7 +51,7 @@ static enum err_code load_file(const struct part_set *parts, struct cursor *in,
     struct bytes retags = cursor_blob(in);
     in->bad =
         in->bad || (ended->count > 0 && number <= ended->files[ended->count - 1].head->number);
-    struct part *part = in->bad ? NULL : ended_part(parts, number);
+    struct part *part = in->bad || parts == NULL ? NULL : ended_part(parts, number);
     enum err_code code = part != NULL ? ended_file_read_head(part, &f.head, e) : ERR_OK;
     if (f.head == NULL) {
         id_list_deinit(&f.dead);
@@ -81,14 +83,16 @@ static void load_woken(const struct tsdb *db, struct cursor *in, struct series_s
 }
 
 static enum err_code load_table(struct tsdb *db, struct cursor *in, const struct table *t,
-                                struct err *e)
+                                const struct tsdb_excerpt *excerpt, struct err *e)
 {
+    const struct version *v = db->versions.current;
+    bool is_wanted = excerpt == NULL || excerpt->wants(excerpt->self, v->catalog, t);
     struct ended_set *ended = ended_set_copy(NULL);
     enum err_code code = ERR_OK;
     ended->weaken = db->weaken;
     series_set_put_ended(t->series, ended);
     for (uint64_t left = cursor_varint(in); left > 0 && !in->bad && code == ERR_OK; left--) {
-        code = load_file(db->versions.current->parts, in, ended, e);
+        code = load_file(is_wanted ? v->parts : NULL, in, ended, e);
     }
     if (code == ERR_OK) {
         load_woken(db, in, t->series);
@@ -97,7 +101,8 @@ static enum err_code load_table(struct tsdb *db, struct cursor *in, const struct
     return code;
 }
 
-enum err_code ended_section_load(struct tsdb *db, struct bytes section, struct err *e)
+enum err_code ended_section_load(struct tsdb *db, struct bytes section,
+                                 const struct tsdb_excerpt *excerpt, struct err *e)
 {
     struct cursor in = cursor_of(section);
     enum err_code code = ERR_OK;
@@ -105,7 +110,7 @@ enum err_code ended_section_load(struct tsdb *db, struct bytes section, struct e
         const struct table *t =
             catalog_table_of_id(db->versions.current->catalog, cursor_varint(&in));
         in.bad = in.bad || t == NULL || !retirement_suits(t) || series_set_ended(t->series) != NULL;
-        code = in.bad ? ERR_OK : load_table(db, &in, t, e);
+        code = in.bad ? ERR_OK : load_table(db, &in, t, excerpt, e);
     }
     db_count_series(db);
     return in.bad ? err_set(e, ERR_CORRUPT, "the ended series of the manifest are malformed")

@@ -13,11 +13,13 @@
 #include "base/err.h"
 
 struct tsdb;
+struct tsdb_excerpt;
 
 /* Appends nothing outside checkpoint_freeze(), because only a manifest needs the section. */
 void ended_section_encode(const struct tsdb *db, struct buf *out);
 /* Gives the tables of a newly opened state their ended series, and reads the heads of the files.
  * It skips a file that the manifest does not list, which a salvage has lost. ERR_CORRUPT, ERR_IO. */
-MUST_CHECK enum err_code ended_section_load(struct tsdb *db, struct bytes section, struct err *e);
+MUST_CHECK enum err_code ended_section_load(struct tsdb *db, struct bytes section,
+                                            const struct tsdb_excerpt *excerpt, struct err *e);
 
 #endif

@@ -21,6 +21,7 @@
 #include "tsdb/series/series_limits.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/db.h"
+#include "tsdb/state/excerpt.h"
 #include "tsdb/state/last_backup.h"
 #include "tsdb/state/sections.h"
 #include "tsdb/store/key_cache.h"
@@ -90,13 +91,17 @@ static enum err_code open_part(struct tsdb *db, const struct part_info *info, st
     return ERR_OK;
 }
 
-static enum err_code open_parts(struct tsdb *db, struct manifest *m, struct part_set *set,
-                                struct missing_parts *missing, struct err *e)
+static enum err_code open_parts(struct tsdb *db, struct manifest *m, bool is_excerpt,
+                                struct part_set *set, struct missing_parts *missing, struct err *e)
 {
     struct part **parts = mem_array(m->part_count + 1, sizeof(struct part *));
     enum err_code code = ERR_OK;
     for (size_t i = m->part_count; i-- > 0 && code == ERR_OK;) {
-        code = open_part(db, &m->parts[i], &parts[i], missing, e);
+        if (is_excerpt && !excerpt_needs_part(m, i)) {
+            parts[i] = part_lost(&m->parts[i]);
+        } else {
+            code = open_part(db, &m->parts[i], &parts[i], missing, e);
+        }
         if (code == ERR_OK) {
             part_set_extents(parts[i], &m->extents[i]);
             part_use_cache(parts[i], db->part_cache);
@@ -156,7 +161,9 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts,
     db_update_nodes_hash(db);
 }
 
-static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err *e)
+/* 'excerpt' may be NULL. */
+static enum err_code open_checkpoint(struct tsdb *db, uint64_t index,
+                                     const struct tsdb_excerpt *excerpt, struct err *e)
 {
     struct manifest m;
     enum err_code code = manifest_read(db->io, db->dir, index, false, &m, e);
@@ -170,7 +177,10 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
     }
     struct part_set *parts = part_set_new();
     struct missing_parts missing = {0};
-    code = open_parts(db, &m, parts, &missing, e);
+    code = excerpt != NULL ? excerpt_narrow(excerpt, &m, e) : ERR_OK;
+    if (code == ERR_OK) {
+        code = open_parts(db, &m, excerpt != NULL, parts, &missing, e);
+    }
     if (code == ERR_OK) {
         code =
             manifest_load(&m, parts->items[PART_GROUP_SERIES], parts->counts[PART_GROUP_SERIES], e);
@@ -185,9 +195,15 @@ static enum err_code open_checkpoint(struct tsdb *db, uint64_t index, struct err
         }
     }
     mem_free(missing.items);
+    if (code == ERR_OK && tier != NULL && excerpt != NULL && excerpt->has_cold_files) {
+        code = excerpt_open_cold_files(excerpt, db, m.catalog, &parts, e);
+        tier_state_unref(tier);
+        tier = NULL;
+    }
     if (code == ERR_OK) {
         adopt(db, &m, parts, tier);
-        code = ended_section_load(db, sections_find(buf_bytes(&m.sections), SECTION_ENDED), e);
+        code = ended_section_load(db, sections_find(buf_bytes(&m.sections), SECTION_ENDED), excerpt,
+                                  e);
         code = code == ERR_OK ? sections_load(db, buf_bytes(&m.sections), e) : code;
     } else {
         part_set_unref(parts);
@@ -224,6 +240,33 @@ enum err_code db_make_dir(struct io *io, const char *dir, struct err *e)
     return code == ERR_OK ? ERR_OK : err_set(e, code, "making %s: %s", dir, why.text);
 }
 
+static struct tsdb *new_state(const struct tsdb_options *options, size_t part_cache_size)
+{
+    struct tsdb *db = mem_zalloc(sizeof *db);
+    db->io = options->io;
+    db->log = options->log;
+    db->weaken = options->weaken;
+    db->tier_weaken = options->tier_weaken;
+    db->ignores_keys = options->ignores_keys;
+    CHECK(strlen(options->dir) < IO_PATH_MAX);
+    memcpy(db->dir, options->dir, strlen(options->dir) + 1);
+    db->sessions = sessions_new();
+    db->generation_next = 1;
+    versions_init(&db->versions);
+    db->last_rows = last_rows_new();
+    db->cold = options->cold;
+    db->part_cache = part_cache_new(part_cache_size);
+    size_t keys_size =
+        options->key_cache_size > 0 ? (size_t)options->key_cache_size : KEY_CACHE_SIZE_DEFAULT;
+    db->key_cache = key_cache_new(keys_size);
+    db->column_cache = part_cache_new(keys_size / 2);
+    db->tier_files = tier_files_open();
+    db->archive = archive_state_open();
+    db->last_backup = last_backup_open();
+    db->changes = change_log_open();
+    return db;
+}
+
 enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, struct err *e)
 {
     *out = NULL;
@@ -235,31 +278,11 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     if (code != ERR_OK) {
         return code;
     }
-    struct tsdb *db = mem_zalloc(sizeof *db);
-    db->io = options->io;
-    db->log = options->log;
-    db->weaken = options->weaken;
-    db->tier_weaken = options->tier_weaken;
-    db->ignores_keys = options->ignores_keys;
-    memcpy(db->dir, options->dir, dir_size + 1);
-    db->sessions = sessions_new();
-    db->generation_next = 1;
-    versions_init(&db->versions);
-    db->last_rows = last_rows_new();
-    db->cold = options->cold;
-    db->part_cache = part_cache_new(memory_pool_grown(LIMIT_PART_CACHE_SIZE_MAX));
-    size_t keys_size =
-        options->key_cache_size > 0 ? (size_t)options->key_cache_size : KEY_CACHE_SIZE_DEFAULT;
-    db->key_cache = key_cache_new(keys_size);
-    db->column_cache = part_cache_new(keys_size / 2);
-    db->tier_files = tier_files_open();
-    db->archive = archive_state_open();
-    db->last_backup = last_backup_open();
-    db->changes = change_log_open();
+    struct tsdb *db = new_state(options, memory_pool_grown(LIMIT_PART_CACHE_SIZE_MAX));
     if (options->checkpoint_index == 0) {
         open_empty(db);
     } else {
-        code = open_checkpoint(db, options->checkpoint_index, e);
+        code = open_checkpoint(db, options->checkpoint_index, NULL, e);
 #ifdef TIDEMARK_VERIFY
         if (options->forget_sessions) {
             sessions_close(db->sessions);
@@ -274,6 +297,19 @@ enum err_code tsdb_open(const struct tsdb_options *options, struct tsdb **out, s
     db_update_memory_size(db);
     *out = db;
     return ERR_OK;
+}
+
+enum err_code tsdb_open_excerpt(const struct tsdb_excerpt *x, struct tsdb **out, struct err *e)
+{
+    const struct tsdb_options options = {
+        .io = x->io, .dir = x->dir, .key_cache_size = EXCERPT_CACHE_SIZE, .cold = x->cold};
+    *out = new_state(&options, EXCERPT_CACHE_SIZE);
+    enum err_code code = open_checkpoint(*out, x->index, x, e);
+    if (code != ERR_OK) {
+        tsdb_close(*out);
+        *out = NULL;
+    }
+    return code;
 }
 
 void tsdb_close(struct tsdb *db)

@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     wire_put_bytes(&b, PB_CHECKPOINT_RETIRED_SERIES, input);
     apply(db, COMMAND_CHECKPOINT, &b);
     CHECK(series_set_total(catalog_table(db->versions.current->catalog, 0)->series) == 3);
-    (void)!ended_section_load(db, input, NULL);
+    (void)!ended_section_load(db, input, NULL, NULL);
     tsdb_close(db);
     fake_disk_destroy(disk);
     return 0;

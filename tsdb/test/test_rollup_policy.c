@@ -119,3 +119,32 @@ TEST(rollup_policy, r14_a_dirty_bucket_is_kept_as_stored_at_every_level)
     EXPECT_STR(content(&f, COARSE), FROZEN_COARSE);
     fixture_close(&f);
 }
+
+/* Returns the frozen boundary afterwards. */
+static int64_t unfreeze(struct fixture *f, int64_t last, uint64_t index, enum err_code expected)
+{
+    struct buf body = {0};
+    put_change(&body, "fine",
+               (struct rollup_change){
+                   .action = ROLLUP_UNFREEZE, .first = INT64_MIN, .last = last, .index = index});
+    EXPECT_UINT(apply_body(f, COMMAND_ROLLUP, buf_bytes(&body)), expected);
+    buf_deinit(&body);
+    return state_of(f, FINE)->frozen;
+}
+
+TEST(rollup_policy, r19_unfreezing_yields_to_a_later_purge_and_stops_at_the_cutoff)
+{
+    struct fixture f = open_frozen();
+    int64_t cutoff = state_of(&f, FINE)->frozen;
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    EXPECT_OK(keep_up_to(&f, 199));
+    uint64_t compared = tsdb_applied_index(f.db);
+    EXPECT_INT(unfreeze(&f, 199, compared, ERR_INVALID), 200);
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_5));
+    EXPECT_INT(unfreeze(&f, 189, compared, ERR_OK), 200);
+    EXPECT_OK(keep_up_to(&f, 149));
+    EXPECT_INT(unfreeze(&f, 199, compared, ERR_OK), 200);
+    EXPECT_INT(unfreeze(&f, 199, tsdb_applied_index(f.db), ERR_OK), cutoff);
+    EXPECT_INT(rollup_first_dirty(state_of(&f, FINE)), cutoff);
+    fixture_close(&f);
+}

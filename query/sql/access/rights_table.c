@@ -137,6 +137,10 @@ static const struct sql_rule statements[] = {
 
     {"export into csv", ADMIN("write files on the server")},
     {"export into parquet", ADMIN("write files on the server")},
+    {"restore table", ADMIN("restore data")},
+    {"restore view", ADMIN("restore data")},
+    {"restore materialized view", ADMIN("restore data")},
+    {"restore database", ADMIN("restore data")},
     {"import database", ADMIN("read files on the server")},
     {"import table", ADMIN("read files on the server")},
     {"import into", ADMIN("read files on the server")},

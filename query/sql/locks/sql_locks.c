@@ -156,13 +156,21 @@ static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
 
 /* --- the lease --- */
 
+/* Whether the client relies on a lock that outlasts transactions. RESTORE holds one on a name, and
+ * deals with its loss itself. */
+static bool has_advisory(const struct sql_locks *l)
+{
+    const struct held *h = LIST_FIRST(&l->of_session);
+    return h != NULL && (h->lock.space != LOCK_SPACE_NAME || LIST_NEXT(h, of_session) != NULL);
+}
+
 /* Tells the backend which lease the session uses, and drops the lease when nothing needs it. Call
  * it after each change of the held locks. */
 static void follow_lease(struct sql_locks *l)
 {
     if (l->lease != 0) {
         l->lease = l->held.count > 0 || l->keeps_lease ? l->lease : 0;
-        l->backend->locks->use_lease(l->backend->self, l->lease, !LIST_EMPTY(&l->of_session));
+        l->backend->locks->use_lease(l->backend->self, l->lease, has_advisory(l));
     }
 }
 
@@ -171,8 +179,8 @@ static bool fail_lost(const struct sql_locks *l, struct sql_context *c)
     sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
              "the locks of this session were lost, because the leader changed or did not answer");
     sql_hint(c, "%s",
-             LIST_EMPTY(&l->of_session) ? "Run the transaction again."
-                                        : "Connect again, and take the advisory locks again.");
+             !has_advisory(l) ? "Run the transaction again."
+                              : "Connect again, and take the advisory locks again.");
     return false;
 }
 

@@ -18,6 +18,9 @@ struct sql_rule_hooks {
     void (*warn_of_author)(struct sql_execution *x, uint64_t user, const char *name);
     /* Deletes the rules that a dropped database has left to a new one of its name. */
     void (*clear_database)(struct sql_execution *x, const char *database);
+    /* Like export(), for those of the stored rules, a blob each, that the database lacks. */
+    void (*print_missing)(struct sql_execution *x, const char *database, struct bytes stored,
+                          struct buf *out);
 };
 
 /* Call it before the process starts a thread. Every backend must then be that of a node. */

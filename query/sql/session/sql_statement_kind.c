@@ -22,7 +22,7 @@ static const struct sql_statement_set *const sets[] = {
     &sql_constraint_statements,  &sql_lock_statements,        &sql_truncate_statements,
     &sql_index_statements,       &sql_sequence_statements,    &sql_comment_statements,
     &sql_extension_statements,   &sql_rollup_statements,      &sql_refresh_statements,
-    &sql_absent_statements,
+    &sql_absent_statements,      &sql_restore_statements,
 };
 
 static struct sql_rule_hooks rule_hooks;
@@ -128,6 +128,7 @@ static const struct {
     {"upsert", "Use INSERT with ON CONFLICT."},
     {"export", "Write EXPORT INTO CSV or PARQUET \"nodelocal://1/PATH\" FROM DATABASE, TABLE or "
                "SELECT."},
+    {"restore", "Write RESTORE TABLE, VIEW, MATERIALIZED VIEW or DATABASE."},
     {"import", "Write IMPORT DATABASE, IMPORT TABLE CREATE USING or IMPORT INTO."},
 };
 

@@ -104,6 +104,8 @@ void import_parse_statements(struct importer *im);
 /* Decides whether to retry a transaction whose attempt number 'attempt' failed. Returns true, after
  * rolling back and clearing the error, only if it certainly did not commit. */
 bool import_may_repeat(struct sql_execution *x, unsigned attempt);
+/* Binds and runs a definition in place of the statement of 'x'. */
+void import_execute(struct sql_execution *x, const struct sql_parsed *parsed);
 /* Runs a statement of meta.sql in im->database, in its own transaction. */
 bool import_run_statement(struct importer *im, const struct import_statement *s);
 

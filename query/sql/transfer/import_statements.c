@@ -174,6 +174,24 @@ static void set_sequence(struct importer *im, const struct import_statement *s)
     }
 }
 
+void import_execute(struct sql_execution *x, const struct sql_parsed *parsed)
+{
+    struct sql_context *c = x->context;
+    const struct sql_statement_kind *kind = parsed->kind;
+    const struct sql_rule *rule = sql_rule_of_statement(kind->words);
+    struct sql_binding b = {.session = x->session, .arena = x->arena, .tree = parsed->tree};
+    c->target_rights = rule->target_rights;
+    if (sql_rule_check(c, rule) && kind->bind != NULL) {
+        kind->bind(&b);
+    }
+    x->tree = b.tree;
+    x->plan = b.plan;
+    x->tag = kind->tag;
+    if (!sql_failed(c)) {
+        kind->run(x);
+    }
+}
+
 static void attempt(struct importer *im, const struct import_statement *s)
 {
     struct sql_execution *x = im->x;
@@ -192,19 +210,7 @@ static void attempt(struct importer *im, const struct import_statement *s)
     } else if (s->role == IMPORT_CREATES_TABLE) {
         sql_create_table_in(x, s->parsed->tree, im->database);
     } else {
-        const struct sql_statement_kind *kind = s->parsed->kind;
-        const struct sql_rule *rule = sql_rule_of_statement(kind->words);
-        struct sql_binding b = {.session = x->session, .arena = x->arena, .tree = s->parsed->tree};
-        c->target_rights = rule->target_rights;
-        if (sql_rule_check(c, rule) && kind->bind != NULL) {
-            kind->bind(&b);
-        }
-        x->tree = b.tree;
-        x->plan = b.plan;
-        x->tag = kind->tag;
-        if (!sql_failed(c)) {
-            kind->run(x);
-        }
+        import_execute(x, s->parsed);
     }
 }
 

@@ -8,6 +8,7 @@
 #define TIDEMARK_SQL_TRANSFER_TRANSFER_H
 
 #include "csv/export_writer.h"
+#include "io/object_store.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_copy_reader.h"
 
@@ -83,6 +84,8 @@ bool transfer_may_run(struct sql_execution *x, const char *verb);
 /* Sets *out to the directory or object store that holds 'path', a result of transfer_parse_url().
  * It is valid until the statement ends. */
 bool transfer_external_dir(struct sql_execution *x, const char *path, struct confined_dir *out);
+/* Retries with a warning, until the statement is canceled. */
+struct object_patience transfer_patience(struct sql_execution *x);
 bool transfer_fail_file(struct sql_context *c, const struct err *e);
 
 /* The destination of exported files. Initialized with only 'x', it sends them to the client. */

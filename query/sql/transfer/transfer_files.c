@@ -86,6 +86,11 @@ static void warn_of_retry(void *execution, const struct err *why)
                        "%s; retrying", why->text);
 }
 
+struct object_patience transfer_patience(struct sql_execution *x)
+{
+    return (struct object_patience){STORE_RETRY_MS, is_interrupted, warn_of_retry, x};
+}
+
 static void release_store(void *store)
 {
     object_store_close(store);
@@ -114,8 +119,7 @@ static bool open_store(struct sql_execution *x, struct confined_dir *out)
         out->store = buckets->open(buckets);
         sql_defer(x->context, release_store, out->store);
     }
-    out->store->patience =
-        (struct object_patience){STORE_RETRY_MS, is_interrupted, warn_of_retry, x};
+    out->store->patience = transfer_patience(x);
     return true;
 }
 

@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Pairs the fields of an old and a live table, and finds conflicts between them. */
+#include "sql/restore/field_map.h"
+
+#include "tsdb/catalog/series.h"
+
+static bool refuse(const struct field_map *m, const struct restorer *r, const char *field,
+                   const char *reason)
+{
+    sql_fail(r->x->context, SQLSTATE_DATATYPE_MISMATCH,
+             "\"%s\" cannot take the old rows, because its column \"%s\" %s", m->live->name, field,
+             reason);
+    sql_hint(r->x->context, RESTORE_HINT_AS);
+    return false;
+}
+
+static uint32_t id_of(const struct table *t, struct table_field f)
+{
+    return f.is_tag ? t->tags[f.place].id : t->columns[f.place].id;
+}
+
+/* Ids follow a renamed field, but those of a backup may be from another cluster. */
+static bool find_live(const struct field_map *m, const struct restorer *r, struct table_field old,
+                      struct stored_index *out)
+{
+    if (!old.is_tag && old.place == 0) {
+        *out = table_column_index(0);
+        return true;
+    }
+    bool has_name = table_find_field(m->live, bytes_str(old.name), out);
+    if (m->old->id != m->live->id || m->old->index_created != m->live->index_created ||
+        m->old->version >= m->live->version || (has_name && r->tree->backup != NULL)) {
+        return has_name;
+    }
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(m->live); i.in_storage++) {
+        struct table_field live = table_field(m->live, i);
+        if (live.is_tag == old.is_tag && id_of(m->live, live) == id_of(m->old, old)) {
+            *out = i;
+            return true;
+        }
+    }
+    return has_name;
+}
+
+static bool can_convert(const struct field_map *m, struct table_field old, struct table_field live)
+{
+    if ((declared_is_encoded(old.declared) || declared_is_encoded(live.declared)) &&
+        (old.declared->type_oid != live.declared->type_oid ||
+         old.declared->modifier != live.declared->modifier)) {
+        return false;
+    }
+    if (old.type == VALUE_TIMESTAMP && m->old->precision != m->live->precision) {
+        return live.type == old.type && !old.is_tag && m->old->precision < m->live->precision;
+    }
+    if (old.is_tag && old.type != live.type) {
+        return live.type == VALUE_STRING ||
+               (value_is_integer(old.type) && value_can_widen(old.type, live.type));
+    }
+    return old.type == live.type || value_can_widen(old.type, live.type);
+}
+
+static bool map_field(struct field_map *m, const struct restorer *r, struct table_field old)
+{
+    struct mapped_field *f = &(old.is_tag ? m->tags : m->columns)[old.place];
+    bool is_same = restore_is_same(r, m->old, m->live);
+    struct stored_index index;
+    if (!find_live(m, r, old, &index)) {
+        m->missing_count++;
+        return !(old.is_key && is_same) || refuse(m, r, old.name, "no longer tells series apart");
+    }
+    struct table_field live = table_field(m->live, index);
+    if (old.is_tag != live.is_tag || (old.is_key && !live.is_key) ||
+        (old.is_tag ? field_map_old_tag : field_map_old_column)(m, live.place) != FIELD_MISSING) {
+        return refuse(m, r, live.name, "has another role now");
+    }
+    if (!can_convert(m, old, live)) {
+        return refuse(m, r, live.name, "has another type now");
+    }
+    *f = (struct mapped_field){live.place, old.type, live.type, 1,
+                               !is_same || id_of(m->live, live) < m->old->column_id_next};
+    for (uint32_t i = m->old->precision; old.type == VALUE_TIMESTAMP && i < m->live->precision;
+         i++) {
+        f->factor *= 10;
+    }
+    return true;
+}
+
+bool field_map_init(struct field_map *m, const struct restorer *r, const struct table *old,
+                    const struct table *live)
+{
+    struct sql_context *c = r->x->context;
+    *m = (struct field_map){.old = old, .live = table_ref((struct table *)(uintptr_t)live)};
+    m->columns = mem_array(table_field_count(old), sizeof *m->columns);
+    m->tags = m->columns + old->column_count;
+    for (size_t i = 0; i < table_field_count(old); i++) {
+        m->columns[i].place = FIELD_MISSING;
+    }
+    if (table_traits(old) != table_traits(live) &&
+        !(table_traits(old)->replaces_duplicates && table_traits(live)->keeps_equal_times)) {
+        sql_fail(c, SQLSTATE_DATATYPE_MISMATCH, "\"%s\" was %s, and is %s now", live->name,
+                 table_traits(old)->description, table_traits(live)->description);
+        sql_hint(c, RESTORE_HINT_AS);
+    }
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(old) && !sql_failed(c);
+         i.in_storage++) {
+        (void)map_field(m, r, table_field(old, i));
+    }
+    for (size_t i = 0; i < live->tag_count && !sql_failed(c); i++) {
+        const struct tag *g = &live->tags[i];
+        if (g->primary && (g->not_null || g->declared.default_text != NULL) &&
+            field_map_old_tag(m, i) == FIELD_MISSING) {
+            (void)refuse(m, r, g->name, "is a new part of the key");
+        }
+    }
+    return !sql_failed(c);
+}
+
+void field_map_deinit(struct field_map *m)
+{
+    table_unref(m->live);
+    mem_free(m->columns);
+    *m = (struct field_map){0};
+}
+
+static size_t find_place(const struct mapped_field *fields, size_t count, size_t live_place)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (fields[i].place == live_place) {
+            return i;
+        }
+    }
+    return FIELD_MISSING;
+}
+
+size_t field_map_old_column(const struct field_map *m, size_t live_place)
+{
+    return find_place(m->columns, m->old->column_count, live_place);
+}
+
+size_t field_map_old_tag(const struct field_map *m, size_t live_place)
+{
+    return find_place(m->tags, m->old->tag_count, live_place);
+}
+
+void field_map_key(const struct field_map *m, struct bytes old_tags, struct buf *key)
+{
+    struct buf text = {0};
+    buf_reset(key);
+    for (size_t i = 0; i < m->live->tag_count; i++) {
+        size_t place = m->live->tags[i].primary ? field_map_old_tag(m, i) : FIELD_MISSING;
+        struct bytes value;
+        if (place == FIELD_MISSING || !tags_find(old_tags, m->old->tags[place].id, &value)) {
+            continue;
+        }
+        if (m->tags[place].to == VALUE_STRING && m->tags[place].from != VALUE_STRING) {
+            buf_reset(&text);
+            (void)value_print_tag(m->tags[place].from, value, &text);
+            value = buf_bytes(&text);
+        }
+        tags_put(key, m->live->tags[i].id, value);
+    }
+    buf_deinit(&text);
+}

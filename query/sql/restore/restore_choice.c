@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the checkpoint of a RESTORE by the causes for which the nodes keep theirs. */
+#include <inttypes.h>
+
+#include "sql/restore/restorer.h"
+#include "sql/types/sql_text.h"
+
+enum { OLDER_LISTED_MAX = 10 };
+#define ALL_KINDS UINT32_MAX
+
+const char *restore_time_text(const struct restorer *r, uint64_t time_us)
+{
+    struct buf text = {0};
+    int64_t time = time_us < INT64_MAX / 1000 ? (int64_t)time_us * 1000 : INT64_MAX;
+    sql_format(r->x->context, SQL_TIMESTAMPTZ, (union sql_value){.integer = time}, &text);
+    return sql_keep_buf(r->x->arena, &text);
+}
+
+static bool names_object(const struct restorer *r, const struct kept_cause *cause)
+{
+    return strcmp(cause->database, r->old_database) == 0 &&
+           (restore_is_of_database(r) || cause->kind == KEPT_DROP_DATABASE ||
+            (r->relation_id != 0 && cause->relation_id == r->relation_id) ||
+            strcmp(cause->name, r->tree->name.name) == 0);
+}
+
+/* The kinds of the causes that name the object, as bits. */
+static uint32_t kinds_of(const struct restorer *r, const struct kept_checkpoint *k)
+{
+    uint32_t kinds = 0;
+    for (size_t i = 0; i < k->causes.count; i++) {
+        kinds |= names_object(r, &k->causes.items[i]) ? 1U << k->causes.items[i].kind : 0;
+    }
+    return kinds;
+}
+
+static const struct kept_checkpoint *newest_with(const struct restorer *r,
+                                                 const struct kept_list *l, uint32_t kinds)
+{
+    for (size_t i = l->count; i-- > 0;) {
+        if ((kinds_of(r, &l->items[i]) & kinds) != 0) {
+            return &l->items[i];
+        }
+    }
+    return NULL;
+}
+
+/* An expiry yields to the shortening before it, whose checkpoint has the longer retention. */
+static uint64_t choose_in(const struct restorer *r, const struct kept_list *l)
+{
+    const struct kept_checkpoint *k =
+        restore_is_of_database(r) ? newest_with(r, l, 1U << KEPT_DROP_DATABASE) : NULL;
+    if (k != NULL) {
+        return k->index;
+    }
+    k = newest_with(r, l, ~(1U << KEPT_EXPIRY));
+    if (k == NULL || (kinds_of(r, k) & 1U << KEPT_RETENTION) == 0) {
+        k = newest_with(r, l, ALL_KINDS);
+    }
+    return k != NULL ? k->index : 0;
+}
+
+/* The other members are asked too, because this node may have missed or released the newest. */
+uint64_t restore_choose_checkpoint(struct restorer *r)
+{
+    struct sql_context *c = r->x->context;
+    if (!sql_kept_list(r->x, &r->kept) || r->tree->checkpoint != 0) {
+        return sql_failed(c) ? 0 : r->tree->checkpoint;
+    }
+    uint64_t index = choose_in(r, &r->kept);
+    struct sql_list peers = sql_kept_of_peers(r->x);
+    for (uint32_t i = 0; i < peers.count; i++) {
+        uint64_t other = choose_in(r, &((const struct sql_kept_peer *)peers.items[i])->list);
+        index = other > index && (index == 0 || kept_list_find(&r->kept, other) == NULL) ? other
+                                                                                         : index;
+    }
+    if (index == 0) {
+        sql_fail(c, SQLSTATE_UNDEFINED_OBJECT, "no checkpoint is kept for a change of \"%s\"",
+                 r->tree->name.name);
+        sql_hint(c, "Choose one of SHOW CHECKPOINTS with FROM CHECKPOINT id, or use FROM BACKUP.");
+    }
+    return index;
+}
+
+void restore_name_other_node(struct restorer *r, uint64_t index)
+{
+    struct sql_context *c = r->x->context;
+    const struct sql_error cause = c->error;
+    c->error = (struct sql_error){0};
+    struct sql_list peers = sql_kept_of_peers(r->x);
+    c->error = (struct sql_error){0};
+    for (uint32_t i = 0; i < peers.count; i++) {
+        const struct sql_kept_peer *peer = peers.items[i];
+        if (kept_list_find(&peer->list, index) != NULL) {
+            sql_fail(c, cause.state, "%.280s; node \"%s\" keeps that checkpoint", cause.message,
+                     peer->name);
+            sql_hint(c, "Connect to that node, and run the statement there.");
+            return;
+        }
+    }
+    c->error = cause;
+    sql_hint(c, "No other node that answers keeps it. Choose another of SHOW CHECKPOINTS, or use "
+                "FROM BACKUP.");
+}
+
+static void list_older(struct restorer *r, const struct kept_checkpoint *k)
+{
+    struct buf ids = {0};
+    for (size_t i = (size_t)(k - r->kept.items), count = 0; i-- > 0 && count < OLDER_LISTED_MAX;) {
+        if (kinds_of(r, &r->kept.items[i]) != 0) {
+            buf_printf(&ids, "%s%" PRIu64, count++ > 0 ? ", " : "", r->kept.items[i].index);
+        }
+    }
+    if (ids.size > 0) {
+        RESTORE_NOTICE(r, "earlier changes of \"%s\" need FROM CHECKPOINT with one of: %s",
+                       r->tree->name.name, sql_keep_buf(r->x->arena, &ids));
+    }
+}
+
+void restore_describe_choice(struct restorer *r)
+{
+    const char *time = restore_time_text(r, r->source.time_us);
+    const struct kept_checkpoint *k = kept_list_find(&r->kept, r->source.index);
+    if (k == NULL) {
+        RESTORE_NOTICE(r, "restoring from the backup of %s", time);
+        return;
+    }
+    RESTORE_NOTICE(r, "restoring from checkpoint %" PRIu64 " of %s", k->index, time);
+    uint64_t gap_end_us = 0;
+    for (size_t i = 0; i < k->causes.count; i++) {
+        const struct kept_cause *cause = &k->causes.items[i];
+        if (cause->has_gap && names_object(r, cause) && cause->time_us > gap_end_us) {
+            gap_end_us = cause->time_us;
+        }
+    }
+    if (gap_end_us > 0) {
+        RESTORE_WARN(
+            r, "the checkpoint lacks the rows that were written between %s and the change at %s",
+            time, restore_time_text(r, gap_end_us));
+    }
+    list_older(r, k);
+}
+
+bool restore_precedes_update(const struct restorer *r, const struct table *old)
+{
+    const struct kept_checkpoint *k = kept_list_find(&r->kept, r->source.index);
+    uint32_t kinds = 0;
+    for (size_t i = 0; k != NULL && i < k->causes.count; i++) {
+        const struct kept_cause *cause = &k->causes.items[i];
+        kinds |= cause->relation_id == table_relation_id(old) ? 1U << cause->kind : 0;
+    }
+    return kinds != 0 && (kinds & ~(1U << KEPT_UPDATE | 1U << KEPT_REWRITE)) == 0;
+}
+
+bool restore_precedes_shortening(const struct restorer *r)
+{
+    const struct kept_checkpoint *k = newest_with(r, &r->kept, 1U << KEPT_RETENTION);
+    return k != NULL && k->index >= r->source.index;
+}

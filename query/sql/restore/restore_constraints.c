@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Adds the indexes, constraints and comments that the restored tables lack. One that the live rows
+ * violate gives a warning. */
+#include "sql/describe/sql_describe.h"
+#include "sql/restore/restorer.h"
+#include "sql/statements/definitions.h"
+
+static void print_change(const char *table, const char *verb, const char *constraint,
+                         struct buf *out)
+{
+    buf_printf(out, "ALTER TABLE ");
+    sql_quote_name(bytes_str(table), out);
+    buf_printf(out, " %s CONSTRAINT ", verb);
+    sql_quote_name(bytes_str(constraint), out);
+    buf_put_u8(out, ' ');
+}
+
+static bool run_addition(struct restorer *r, const struct sql_constraint *k, const char *suffix)
+{
+    static const struct sql_print_style style = {.pretty = true, .hides_schema = true};
+    struct buf text = {0};
+    if (k->oid == 0) {
+        struct sql_index index = sql_index_of(r->old_arena, k);
+        sql_index_print(r->old_arena, &index, NULL, style, &text);
+    } else {
+        print_change(k->table->name, "ADD", k->name, &text);
+        sql_describe_constraint(r->old_arena, k, style, &text);
+    }
+    buf_printf(&text, "%s", suffix);
+    return restore_run_text(r, &text);
+}
+
+static void add_constraint(struct restorer *r, const struct table *t,
+                           const struct constraint *declared)
+{
+    struct sql_error *error = &r->x->context->error;
+    const struct table *live = restore_find_live(r, t->name);
+    if (sql_failed(r->x->context) || live == NULL ||
+        declarations_constraint_named(live, declared->name) != NULL ||
+        (r->tree->backup == NULL && restore_is_same(r, t, live) &&
+         declarations_constraint(live, declared->id) != NULL)) {
+        return;
+    }
+    const struct sql_constraint k = sql_constraint_of(r->source.catalog, t, declared);
+    if (!run_addition(r, &k, "") && sqlstate_is(error->state, SQLSTATE_FOREIGN_KEY_VIOLATION)) {
+        RESTORE_WARN(r, "foreign key \"%s\" is restored as NOT VALID: %s", k.name, error->detail);
+        *error = (struct sql_error){0};
+        (void)run_addition(r, &k, " NOT VALID");
+    }
+    (void)restore_tolerate(r, k.oid == 0 ? "index" : "constraint", k.name);
+}
+
+/* Foreign keys come in the second round, because they need the keys of their parents. */
+static void complete_item(struct restorer *r, const struct restore_item *item, bool is_second)
+{
+    struct table *t = restore_definition_of(r, item);
+    for (size_t i = 0; t != NULL && i < t->declared.constraint_count; i++) {
+        if ((t->declared.constraints[i].kind == CONSTRAINT_FOREIGN_KEY) == is_second) {
+            add_constraint(r, t, &t->declared.constraints[i]);
+        }
+    }
+    const struct table *live = restore_find_live(r, item->name);
+    if (t != NULL && is_second && live != NULL && !restore_is_same(r, item->old, live) &&
+        !sql_failed(r->x->context)) {
+        struct buf text = {0};
+        unsigned additions =
+            table_is_view(t) && live->declared.comment == NULL ? SQL_ADD_COMMENTS : 0;
+        additions |= live->declared.dependency_count == 0 ? SQL_ADD_OWNER : 0;
+        sql_print_additions(r->old_arena, t, additions, &text);
+        (void)(restore_run_text(r, &text) ||
+               restore_tolerate(r, "the comments or the owner of", t->name));
+    }
+    table_unref(t);
+}
+
+/* DROP TABLE ... CASCADE takes the foreign keys of other tables with it. */
+static void add_references(struct restorer *r, const struct table *parent)
+{
+    for (size_t i = 0; i < catalog_table_count(r->source.catalog); i++) {
+        const struct table *t = catalog_table(r->source.catalog, i);
+        for (size_t k = 0;
+             t != parent && !t->declared.is_filling && k < t->declared.constraint_count; k++) {
+            if (t->declared.constraints[k].parent_id == table_relation_id(parent)) {
+                add_constraint(r, t, &t->declared.constraints[k]);
+            }
+        }
+    }
+}
+
+void restore_constraints(struct restorer *r)
+{
+    struct sql_context *c = r->x->context;
+    if (sql_failed(c) || sql_execution_newest_catalog(r->x, false) == NULL) {
+        return;
+    }
+    for (unsigned round = 0; round < 2; round++) {
+        for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
+            const struct restore_item *item = r->items.items[i];
+            if (!item->is_left_out && !table_is_history(item->old)) {
+                complete_item(r, item, round == 1);
+            }
+        }
+    }
+    if (!restore_is_of_database(r) && !restore_is_copy(r)) {
+        add_references(r, restore_find_named(r, r->source.catalog));
+    }
+}
+
+bool restore_lift_foreign_key(struct restorer *r, const struct restore_item *item)
+{
+    struct sql_context *c = r->x->context;
+    if (!sqlstate_is(c->error.state, SQLSTATE_FOREIGN_KEY_VIOLATION)) {
+        return false;
+    }
+    const struct constraint *k =
+        declarations_constraint_named(item->old, c->error.violation.constraint);
+    const struct restore_item *parent = k != NULL ? restore_item_of(r, k->parent_id) : NULL;
+    if (parent == NULL || parent->has_rows_back || parent->is_left_out || restore_is_copy(r)) {
+        sql_hint(c, "Restore the referenced table first, or the whole database.");
+        return false;
+    }
+    struct buf text = {0};
+    c->error = (struct sql_error){0};
+    RESTORE_WARN(r,
+                 "foreign key \"%s\" is dropped until RESTORE has finished, because rows refer to "
+                 "later ones",
+                 k->name);
+    print_change(item->name, "DROP", k->name, &text);
+    return restore_run_text(r, &text);
+}

@@ -1,0 +1,244 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes a live relation ready for the old rows: its columns, retention, history and sequences. */
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/restore/field_map.h"
+#include "sql/statements/definitions.h"
+#include "sql/transaction/sql_relations.h"
+#include "sql/transfer/import_state.h"
+#include "tsdb/catalog/table_edit.h"
+
+struct adaptation {
+    struct restore_item *item;
+    const struct table *old;
+    bool creates; /* this and the next are results of the last attempt */
+    size_t added_count;
+};
+
+/* The field is null in the live rows, so it has no NOT NULL. */
+static void add_field(struct table *t, struct table_field old)
+{
+    struct declared_field declared = *old.declared;
+    restore_drop_sequence(&declared);
+    declared.default_text = old.is_key ? NULL : declarations_keep_text(t, declared.default_text);
+    declared.comment = declarations_keep_text(t, declared.comment);
+    if (old.is_tag) {
+        struct tag *g = table_edit_add_tag(t, old.name, old.type);
+        g->size_max = old.size_max;
+        g->primary = old.is_key;
+        g->declared = declared;
+    } else {
+        struct column *c = table_edit_add_column(t, old.name, old.type);
+        c->size_max = old.size_max;
+        c->declared = declared;
+    }
+}
+
+/* Adds the missing levels, and takes the longer retention of the others. */
+static void merge_levels(struct history_policy *p, const struct history_policy *old)
+{
+    for (size_t i = 0, at = 0; i < old->level_count; i++) {
+        const struct history_period *level = &old->levels[i];
+        while (at < p->level_count && p->levels[at].width_ms < level->width_ms) {
+            at++;
+        }
+        if (at < p->level_count && p->levels[at].width_ms == level->width_ms) {
+            if (restore_is_longer(level->retention_ms, p->levels[at].retention_ms)) {
+                p->levels[at] = *level;
+            }
+        } else if (p->level_count < ROLLUP_LEVELS_MAX) {
+            memmove(&p->levels[at + 1], &p->levels[at], (p->level_count++ - at) * sizeof *level);
+            p->levels[at] = *level;
+        }
+    }
+}
+
+static bool put_back_history(struct table *t, const struct field_map *map)
+{
+    struct history_policy merged = t->declared.history;
+    struct err e;
+    merge_levels(&merged, &map->old->declared.history);
+    if (history_policy_has_same_levels(&merged, &t->declared.history) ||
+        history_policy_check(&merged, &e) != ERR_OK) {
+        return false;
+    }
+    for (size_t i = 1; i < map->old->column_count && !table_has_history(t); i++) {
+        if (map->columns[i].place != FIELD_MISSING) {
+            t->columns[map->columns[i].place].declared.lacks_history =
+                map->old->columns[i].declared.lacks_history;
+        }
+    }
+    merged.is_own = map->old->declared.history.is_own;
+    t->declared.history = merged;
+    return true;
+}
+
+static bool put_back_retention(struct restorer *r, struct restore_item *item, struct table *t)
+{
+    const struct table *old = item->old;
+    bool is_longer = restore_keeps_longer(old, t);
+    bool starts_later = t->retention_ms > 0 && old->retention_start_ms > t->retention_start_ms &&
+                        old->retention_start_ms > sql_now_ms(r->x->context);
+    if (is_longer) {
+        item->cutoff_ms = t->time_floor > INT64_MIN ? table_time_ms(t, t->time_floor) : 0;
+        t->retention_ms = old->retention_ms;
+    }
+    if (starts_later || (is_longer && t->retention_ms == 0)) {
+        t->retention_start_ms = old->retention_start_ms;
+    }
+    return is_longer || starts_later;
+}
+
+/* Rows are matched by values in a hypertable, where the old ones would all be added. */
+static bool check_target(struct restorer *r, const struct adaptation *a,
+                         const struct field_map *map)
+{
+    struct sql_context *c = r->x->context;
+    bool is_chosen = r->tree->checkpoint != 0 || restore_is_of_database(r);
+    if (restore_is_copy(r) && !a->item->is_created && map->missing_count > 0) {
+        return sql_fail(c, SQLSTATE_DUPLICATE_TABLE,
+                        "relation \"%s\" already exists, with other columns", map->live->name);
+    }
+    if (restore_is_same(r, a->old, map->live) && restore_precedes_update(r, a->old) &&
+        (!is_chosen || table_traits(map->live)->keeps_equal_times)) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "the checkpoint precedes an update or a rewrite of \"%s\", and RESTORE never "
+                 "changes a live row",
+                 map->live->name);
+        sql_hint(c, RESTORE_HINT_AS);
+    }
+    return !sql_failed(c);
+}
+
+static void adapt_table(struct restorer *r, struct adaptation *a, const struct table *live)
+{
+    bool is_first = a->old == a->item->old;
+    struct field_map map;
+    if (field_map_init(&map, r, a->old, live) && (!is_first || check_target(r, a, &map))) {
+        struct table *t = table_copy(live);
+        for (size_t i = 0; i < table_declared_count(a->old); i++) {
+            struct table_field f = table_declared_field(a->old, (struct declared_index){i});
+            if ((f.is_tag ? map.tags : map.columns)[f.place].place == FIELD_MISSING) {
+                add_field(t, f);
+            }
+        }
+        a->added_count = map.missing_count;
+        bool is_changed = is_first && put_back_retention(r, a->item, t);
+        is_changed |= is_first && put_back_history(t, &map);
+        if (is_changed || a->added_count > 0) {
+            (void)sql_relation_put(r->x, live, t, NULL);
+        } else {
+            table_unref(t);
+        }
+    }
+    field_map_deinit(&map);
+}
+
+static void adapt_view(struct restorer *r, const struct table *old, const struct table *live)
+{
+    if (restore_keeps_longer(old, live)) {
+        struct buf text = {0};
+        buf_printf(&text, "ALTER MATERIALIZED VIEW ");
+        sql_quote_name(bytes_str(live->name), &text);
+        buf_printf(&text, " SET RETENTIONS ");
+        sql_print_period(old->retention_ms, &text);
+        restore_execute(r, sql_keep_buf(r->x->arena, &text));
+    }
+    if (!table_is_rollup(old) && strcmp(old->declared.query, live->declared.query) != 0) {
+        RESTORE_WARN(r,
+                     "view \"%s\" has another query now, and keeps it: use AS to get the old one",
+                     live->name);
+    }
+}
+
+static void adapt(struct restorer *r, void *adaptation)
+{
+    struct adaptation *a = adaptation;
+    const struct table *live = restore_find_live(r, a->item->name);
+    a->creates = live == NULL && a->old == a->item->old;
+    a->added_count = 0;
+    if (a->creates) {
+        restore_create(r, a->item);
+    } else if (live == NULL) {
+        (void)restore_need_live(r, a->item->name);
+    } else if (table_traits(live)->relkind != table_traits(a->old)->relkind ||
+               table_is_rollup(live) != table_is_rollup(a->old)) {
+        sql_fail(r->x->context, SQLSTATE_DUPLICATE_TABLE, "the name \"%s\" belongs to a %s now",
+                 live->name, sql_relation_noun(live));
+        sql_hint(r->x->context, RESTORE_HINT_AS);
+    } else if (table_is_view(live)) {
+        adapt_view(r, a->old, live);
+    } else if (table_is_base_table(live)) {
+        adapt_table(r, a, live);
+    }
+}
+
+bool restore_add_fields(struct restorer *r, struct restore_item *item, const struct table *old)
+{
+    struct adaptation a = {.item = item, .old = old};
+    if (!restore_step(r, adapt, &a)) {
+        return false;
+    }
+    item->is_created |= a.creates;
+    if (a.added_count > 0) {
+        RESTORE_WARN(r,
+                     "\"%s\" gets %zu column%s back, with nulls in its live rows: use AS for the "
+                     "old values of those rows",
+                     item->name, a.added_count, a.added_count == 1 ? "" : "s");
+    }
+    return true;
+}
+
+static void pass_counter(struct restorer *r, const struct table *old, const struct table *live)
+{
+    if (old != NULL && live != NULL && table_is_sequence(live) && !sql_failed(r->x->context)) {
+        struct counter counter = sql_sequence_get(NULL, r->source.view, old);
+        (void)(counter.is_used && import_sequence_pass(r->x, live, counter.value));
+    }
+}
+
+static void tell_of_retention(struct restorer *r, const struct restore_item *item,
+                              const struct table *live)
+{
+    if (restore_keeps_longer(live, item->old) && !restore_is_same(r, item->old, live)) {
+        struct buf period = {0};
+        sql_print_period(item->old->retention_ms, &period);
+        RESTORE_WARN(r, "\"%s\" had a retention of %s, and keeps its longer one", live->name,
+                     sql_keep_buf(r->x->arena, &period));
+    } else if (item->is_created && live->retention_start_ms > item->old->retention_start_ms &&
+               live->retention_ms > 0) {
+        RESTORE_NOTICE(r, "the retention of \"%s\" starts at %s", live->name,
+                       restore_time_text(r, live->retention_start_ms * 1000));
+    }
+}
+
+/* Sequences move past the old values, and never back. */
+static void settle(struct restorer *r, void *argument)
+{
+    struct restore_item *item = argument;
+    const struct table *live = restore_need_live(r, item->name);
+    if (live == NULL) {
+        return;
+    }
+    item->live_id = live->id;
+    if (table_is_history(live)) {
+        item->is_created = live->id >= r->first_new_id;
+        return;
+    }
+    pass_counter(r, item->old, live);
+    for (struct stored_index i = {0}, k; i.in_storage < table_field_count(live); i.in_storage++) {
+        struct table_field f = table_field(live, i);
+        if (f.declared->sequence_id != 0 && table_find_field(item->old, bytes_str(f.name), &k)) {
+            pass_counter(r,
+                         catalog_relation(r->source.catalog,
+                                          table_field(item->old, k).declared->sequence_id),
+                         catalog_relation(r->x->context->catalog, f.declared->sequence_id));
+        }
+    }
+    tell_of_retention(r, item, live);
+}
+
+bool restore_define(struct restorer *r, struct restore_item *item)
+{
+    return (table_is_history(item->old) || restore_add_fields(r, item, item->old)) &&
+           restore_step(r, settle, item);
+}

@@ -1,0 +1,303 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the rows that a live table lacks, with one transaction for each batch. */
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/row_writer_state.h"
+#include "sql/restore/row_matcher.h"
+#include "sql/transaction/relations/relation_steps.h"
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/rollup/rollup_hooks.h"
+
+enum {
+    BATCH_MEMORY_SIZE = 4 * LIMIT_MIB, /* the decoded old and live rows, and the request */
+    COLLISIONS_MAX = 10,
+    ROOM_WAITS_MAX = 60,
+    ROOM_PAUSE_MS = 1000,
+};
+
+struct row_copy {
+    const struct restore_source *source;
+    struct restore_item *item;
+    const struct table *old;
+    struct row_matcher matcher;
+    struct buf
+        tags; /* of the current run: for each old tag, 0 for null or 1 and its text as a blob */
+    bool is_written; /* the last attempt has reached its commit */
+};
+
+/* Maps the fields to the table of the view. A change of a table whose values are compared makes the
+ * remembered live rows useless. */
+static bool follow_table(struct restorer *r, struct row_copy *k, const struct tsdb_view *v)
+{
+    struct field_map *map = &k->matcher.map;
+    struct sql_context *c = r->x->context;
+    sql_relation_use_catalog(r->x, catalog_ref(v->version->catalog));
+    const struct table *live = restore_need_live(r, k->item->name);
+    if (live == NULL || live == map->live) {
+        return live != NULL;
+    }
+    bool is_outdated = map->live != NULL &&
+                       (live->id != map->live->id ||
+                        (live->version != map->live->version && k->matcher.bag.left_count > 0));
+    field_map_deinit(map);
+    if (field_map_init(map, r, k->old, live) && (is_outdated || map->missing_count > 0)) {
+        r->must_restart = true;
+        sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE, "table \"%s\" was altered meanwhile",
+                 live->name);
+    }
+    return !sql_failed(c);
+}
+
+static bool check_times(struct sql_context *c, const struct row_matcher *m)
+{
+    const struct rows *rows = &m->old.rows;
+    for (size_t i = 0; i <= rows->column_count; i++) {
+        int64_t max = INT64_MAX / m->map.columns[i].factor;
+        for (size_t row = 0; max < INT64_MAX && row < rows->count; row++) {
+            int64_t time = i == 0 ? rows->times[row] : (int64_t)rows->columns[i - 1].words[row];
+            if (time > max || time < -max) {
+                sql_fail(c, SQLSTATE_DATETIME_FIELD_OVERFLOW,
+                         "an old time is out of range for the precision of \"%s\"",
+                         m->map.live->name);
+                sql_hint(c, RESTORE_HINT_AS);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* --- writing. The targets are the old columns and then the old tags, without hidden ones. --- */
+
+static struct sql_targets targets_of(struct sql_arena *a, const struct field_map *map)
+{
+    struct stored_index *indexes = sql_new(a, table_field_count(map->old), sizeof *indexes);
+    size_t hidden_count = table_has_row_ids(map->old) ? 1 : 0;
+    size_t count = 0;
+    for (size_t i = hidden_count; i < map->old->column_count; i++) {
+        indexes[count++] = table_column_index(map->columns[i].place);
+    }
+    for (size_t i = hidden_count; i < map->old->tag_count; i++) {
+        indexes[count++] = table_tag_index(map->live, map->tags[i].place);
+    }
+    return sql_targets_of(a, map->live, indexes, count);
+}
+
+/* A live series keeps the tags that it has now. */
+static void print_tags(struct sql_context *c, struct row_copy *k, const struct tsdb_view *v,
+                       struct bytes old_tags)
+{
+    const struct field_map *map = &k->matcher.map;
+    struct buf *text = &k->matcher.scratch;
+    const struct series *s = NULL;
+    struct err e;
+    if (map->live->primary_count < map->live->tag_count) {
+        field_map_key(map, old_tags, text);
+        (void)(view_find_series(v, map->live, buf_bytes(text), &s, &e) == ERR_OK ||
+               sql_fail_with(c, &e));
+    }
+    buf_reset(&k->tags);
+    for (size_t i = 0; i < map->old->tag_count && !table_has_row_ids(map->old); i++) {
+        const struct tag *g = s != NULL ? &map->live->tags[map->tags[i].place] : &map->old->tags[i];
+        struct bytes value;
+        bool has_value = tags_find(s != NULL ? series_tags(s, v->index) : old_tags, g->id, &value);
+        buf_put_u8(&k->tags, has_value);
+        if (has_value) {
+            buf_reset(text);
+            (void)value_print_tag(g->type, value, text);
+            buf_put_blob(&k->tags, buf_bytes(text));
+        }
+    }
+}
+
+static void put_row(const struct row_copy *k, struct sql_row_writer *w, size_t row)
+{
+    const struct rows *rows = &k->matcher.old.rows;
+    const struct mapped_field *fields = k->matcher.map.columns;
+    size_t target = 0;
+    if (!table_has_row_ids(k->old)) {
+        write_builder_put_word(&w->request, w->fields[target++].column,
+                               field_map_word(fields, (uint64_t)rows->times[row]));
+    }
+    for (size_t i = 0; i < rows->column_count; i++, target++) {
+        const struct rows_column *c = &rows->columns[i];
+        if (row_is_null(c, row)) {
+            (void)sql_row_writer_put_null(w, target);
+        } else if (value_is_long(c->type)) {
+            write_builder_put_long(&w->request, w->fields[target].column,
+                                   rows_string(rows, c->words[row]));
+        } else {
+            write_builder_put_word(&w->request, w->fields[target].column,
+                                   field_map_word(&fields[i + 1], c->words[row]));
+        }
+    }
+    for (struct cursor tags = cursor_of(buf_bytes(&k->tags)); tags.size > 0; target++) {
+        if (cursor_u8(&tags) != 0) {
+            write_builder_put_tag(&w->request, cursor_blob(&tags));
+        } else {
+            (void)sql_row_writer_put_null(w, target);
+        }
+    }
+    (void)(sql_failed(w->context) || sql_row_writer_end_row(w));
+}
+
+static void write_missing(struct sql_execution *x, struct row_copy *k, const struct tsdb_view *v)
+{
+    struct row_matcher *m = &k->matcher;
+    const struct sql_targets targets = targets_of(x->arena, &m->map);
+    struct sql_row_writer *w = sql_row_writer_open(x->context, x->transaction, &targets);
+    int64_t cutoff = m->map.live->retention_ms > 0
+                         ? rollup_floor_at(v->version, m->map.live, sql_now_ms(x->context))
+                         : INT64_MIN;
+    for (size_t i = 0; i < m->old.run_count && !sql_failed(x->context); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        print_tags(x->context, k, v, row_batches_tags(&m->old, run));
+        for (size_t row = run->first; row < run->end && !sql_failed(x->context); row++) {
+            uint8_t *verdict = &m->verdicts.data[row];
+            if (*verdict == ROW_MISSING &&
+                m->old.rows.times[row] * m->map.columns[0].factor < cutoff) {
+                *verdict = ROW_EXPIRED;
+            } else if (*verdict == ROW_MISSING) {
+                put_row(k, w, row);
+            }
+        }
+    }
+    k->is_written = sql_row_writer_finish(w);
+    sql_row_writer_close(w);
+}
+
+/* The snapshot makes the commit fail if another writer has filled one of the times since. */
+static void write_batch(struct restorer *r, void *copy)
+{
+    struct row_copy *k = copy;
+    struct sql_execution *x = r->x;
+    struct tsdb_view *v = sql_transaction_view(x->transaction, x->context, false);
+    k->is_written = false;
+    if (v == NULL) {
+        return;
+    }
+    bool is_first = k->matcher.map.live == NULL;
+    if (follow_table(r, k, v) && (!is_first || row_matcher_prepare(&k->matcher, k->source, v)) &&
+        check_times(x->context, &k->matcher) && row_matcher_judge(&k->matcher, v)) {
+        if (table_traits(k->matcher.map.live)->replaces_duplicates) {
+            sql_transaction_fix_snapshot(x->transaction);
+        }
+        write_missing(x, k, v);
+    }
+    sql_transaction_release(x->transaction, v);
+}
+
+/* --- retries --- */
+
+/* Restored series are active at first. Checkpoints retire them again, which makes room for more. */
+static bool await_room(struct restorer *r, const struct row_copy *k, unsigned *waits)
+{
+    const struct sql_backend *b = r->x->backend;
+    struct sql_context *c = r->x->context;
+    struct err e;
+    if (!k->is_written || series_set_ended(k->old->series) == NULL || b->pause == NULL ||
+        !sqlstate_is(c->error.state, SQLSTATE_OUT_OF_MEMORY) || ++*waits > ROOM_WAITS_MAX) {
+        return false;
+    }
+    if (*waits == 1) {
+        RESTORE_NOTICE(r, "waiting until restored series have ended: %s", c->error.message);
+    }
+    c->error = (struct sql_error){0};
+    b->pause(b->self, ROOM_PAUSE_MS);
+    return b->checkpoint(b->self, &e) == ERR_OK || sql_fail_with(c, &e);
+}
+
+static bool commit_batch(struct restorer *r, struct row_copy *k)
+{
+    struct sql_error *error = &r->x->context->error;
+    unsigned collisions = 0;
+    unsigned waits = 0;
+    row_matcher_begin_batch(&k->matcher);
+    while (!restore_step(r, write_batch, k)) {
+        if (sqlstate_is(error->state, SQLSTATE_UNIQUE_VIOLATION) && ++collisions < COLLISIONS_MAX) {
+            k->matcher.skips_keys = false;
+            *error = (struct sql_error){0};
+        } else if (!restore_lift_foreign_key(r, k->item) && !await_room(r, k, &waits)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The views that are restored too get their buckets from the source, so they lose nothing. */
+static void drop_view_warnings(const struct restorer *r, struct write_losses *losses)
+{
+    struct write_loss *frozen = &losses->of[WRITE_LOSS_FROZEN_ROWS];
+    for (uint32_t i = 0; frozen->count > 0 && i < r->items.count; i++) {
+        if (((const struct restore_item *)r->items.items[i])->live_id == frozen->table_id) {
+            *frozen = (struct write_loss){0};
+        }
+    }
+    losses->of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
+}
+
+static void count_batch(const struct restorer *r, struct row_copy *k)
+{
+    struct write_losses *losses = &r->x->transaction->losses;
+    uint64_t counts[ROW_VERDICT_COUNT] = {0};
+    for (size_t row = 0; row < k->matcher.old.rows.count; row++) {
+        counts[k->matcher.verdicts.data[row]]++;
+    }
+    uint64_t dropped = losses->of[WRITE_LOSS_EXPIRED_ROWS].count;
+    losses->of[WRITE_LOSS_EXPIRED_ROWS] = (struct write_loss){0};
+    drop_view_warnings(r, losses);
+    k->item->restored_count += counts[ROW_MISSING] - dropped;
+    k->item->expired_count += counts[ROW_EXPIRED] + dropped;
+    k->item->displaced_count += counts[ROW_DISPLACED];
+    k->item->present_count += k->source == &r->source ? counts[ROW_PRESENT] : 0;
+}
+
+/* It includes deleted and replaced rows. */
+static uint64_t estimate_rows(const struct tsdb_view *v, const struct table *t)
+{
+    const struct part_set *parts = v->version->parts;
+    uint64_t count = 0;
+    for (unsigned group = 0; group < VGROUP_COUNT; group++) {
+        for (size_t i = 0; i < parts->counts[group]; i++) {
+            const struct extent *x = extents_find(part_extents(parts->items[group][i]), t->id);
+            count += x != NULL ? x->row_count : 0;
+        }
+    }
+    return count;
+}
+
+bool restore_rows(const struct restore_source *s, struct restore_item *item,
+                  const struct table *old, int64_t last)
+{
+    struct restorer *r = s->restorer;
+    struct sql_context *c = r->x->context;
+    if (!sql_take_memory(c, BATCH_MEMORY_SIZE)) {
+        return false;
+    }
+    struct row_copy k = {
+        .source = s,
+        .item = item,
+        .old = old,
+        .matcher = {.restorer = r, .skips_keys = item->is_created, .bag.context = c}};
+    struct row_batches *b = &k.matcher.old;
+    uint64_t total = estimate_rows(s->view, old);
+    uint64_t done = 0;
+    struct err e;
+    sql_transaction_warn_of_losses(r->x->transaction);
+    row_batches_init(b, s->view, old, last);
+    while (!b->is_done && restore_source_continue(s) &&
+           (row_batches_next(b, &e) == ERR_OK || restore_source_fail(s, &e))) {
+        if (b->rows.count > 0 && commit_batch(r, &k)) {
+            count_batch(r, &k);
+            done += b->rows.count;
+            restore_report_progress(r, item->name, "rows", done, total);
+        }
+    }
+    row_batches_deinit(b);
+    row_bag_deinit(&k.matcher.bag);
+    field_map_deinit(&k.matcher.map);
+    buf_deinit(&k.matcher.verdicts);
+    buf_deinit(&k.matcher.scratch);
+    buf_deinit(&k.tags);
+    sql_account(c, BATCH_MEMORY_SIZE, 0);
+    return !sql_failed(c);
+}

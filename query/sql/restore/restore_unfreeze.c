@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Unfreezes the buckets whose rows are back (rule R19). The proof is that each of them equals what
+ * its rows give, so unfreezing changes no result. */
+#include <inttypes.h>
+#include <math.h>
+
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/restore/bucket_walk.h"
+#include "sql/restore/restorer.h"
+#include "tsdb/ended/series_cursor.h"
+#include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/rollup/rollup_state.h"
+
+/* A sum of reals depends on how its rows are divided into blocks. */
+static const double SUM_TOLERANCE = 1e-9;
+
+static bool are_close(uint64_t a, uint64_t b)
+{
+    double x = 0;
+    double y = 0;
+    memcpy(&x, &a, sizeof x);
+    memcpy(&y, &b, sizeof y);
+    return (isnan(x) && isnan(y)) || (isfinite(x - y) && fabs(x - y) <= SUM_TOLERANCE * fabs(x));
+}
+
+static bool are_equal(const struct rollup_definition *d, const uint64_t *a, const uint64_t *b)
+{
+    if (rollup_has_states(d)) {
+        return memcmp(a, b, rollup_word_count(d) * sizeof *a) == 0;
+    }
+    bool is_equal = *a++ == *b++;
+    for (size_t i = 0; i < d->measure_count && is_equal; i++) {
+        const struct rollup_measure *m = &d->measures[i];
+        bool adds_reals =
+            m->function == MEASURE_DROPS || (m->function == MEASURE_SUM && value_is_real(m->type));
+        for (size_t k = 0; k < rollup_measure_word_count(m); k++, a++, b++) {
+            is_equal &= *a == *b || (adds_reals && k == 1 && are_close(*a, *b));
+        }
+    }
+    return is_equal;
+}
+
+static int64_t later(int64_t a, int64_t b)
+{
+    return a > b ? a : b;
+}
+
+/* Returns a time after the start of the last bucket that differs, or 'first' if none does. */
+static int64_t compare_series(const struct table *view, struct bucket_walk *stored,
+                              struct bucket_walk *computed, int64_t first)
+{
+    for (int64_t time = INT64_MIN;;) {
+        int64_t a = bucket_walk_seek(stored, time);
+        int64_t b = bucket_walk_seek(computed, time);
+        if (a == BUCKET_WALK_END && b == BUCKET_WALK_END) {
+            int64_t invalid = later(stored->invalid, computed->invalid);
+            return invalid > INT64_MIN ? later(first, invalid + 1) : first;
+        }
+        time = (a < b ? a : b) + 1;
+        if (a != b ||
+            !are_equal(&view->declared.rollup, bucket_walk_words(stored),
+                       bucket_walk_words(computed)) ||
+            !bytes_equal(rollup_compute_strings(stored->compute),
+                         rollup_compute_strings(computed->compute))) {
+            first = later(first, time);
+        }
+    }
+}
+
+/* Returns the time from which all frozen buckets equal their rows. */
+static int64_t find_complete(struct restorer *r, const struct tsdb_view *v,
+                             const struct table *view, int64_t first)
+{
+    struct sql_context *c = r->x->context;
+    const struct rollup_state *state = rollups_find(v->version->rollups, view->id);
+    const struct table *source = catalog_table_of_id(v->version->catalog, state->source_id);
+    struct series_cursor *cursor = series_cursor_open(v, source, series_all());
+    struct bucket_walk stored;
+    struct bucket_walk computed;
+    bucket_walk_init(&stored, c, v, view, view->id);
+    bucket_walk_init(&computed, c, v, view, state->parent_id);
+    const struct series *s = NULL;
+    for (uint64_t done = 0;
+         first < state->frozen && !sql_failed(c) && (s = series_cursor_next(cursor)) != NULL;
+         done++) {
+        bucket_walk_begin(&stored, s, (struct time_range){first, state->frozen - 1});
+        bucket_walk_begin(&computed, s, (struct time_range){first, state->frozen - 1});
+        first = rollup_round_up(&state->scale, compare_series(view, &stored, &computed, first));
+        (void)(stored.failure.code == ERR_OK || sql_fail_with(c, &stored.failure));
+        (void)(computed.failure.code == ERR_OK || sql_fail_with(c, &computed.failure));
+        restore_report_progress(r, view->name, "series verified", done,
+                                view_series_count(v, source));
+    }
+    bucket_walk_deinit(&stored);
+    bucket_walk_deinit(&computed);
+    struct err e;
+    (void)(series_cursor_close(cursor, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    return first;
+}
+
+static void report(struct restorer *r, const struct restore_item *item, int64_t wanted,
+                   int64_t before)
+{
+    const struct sql_backend *b = r->x->backend;
+    struct tsdb_view *v = NULL;
+    const struct table *view = restore_pin(r, item, &v);
+    if (view == NULL) {
+        return;
+    }
+    int64_t frozen = rollup_frozen_in(v, view);
+    if (frozen < before) {
+        log_info(b->log, "sql", "buckets-unfrozen",
+                 "view_id=%" PRIu64 " from=%" PRId64 " until=%" PRId64, view->id, frozen, before);
+    }
+    if (frozen > wanted) {
+        RESTORE_NOTICE(r,
+                       "the buckets of \"%s\" before %s stay frozen, because their rows are not "
+                       "provably all back",
+                       view->name,
+                       sql_view_time_text(r->x->arena,
+                                          catalog_table_of_id(v->version->catalog,
+                                                              view->declared.rollup.source_id),
+                                          frozen));
+    }
+    b->unpin(b->self, v);
+}
+
+bool restore_unfreeze(struct restorer *r, const struct restore_item *item)
+{
+    struct tsdb_view *v = NULL;
+    const struct table *view = restore_pin(r, item, &v);
+    if (view == NULL) {
+        return false;
+    }
+    const struct rollup_state *s = rollups_find(v->version->rollups, view->id);
+    const struct table *input = catalog_table_of_id(v->version->catalog, rollup_input_id(s));
+    int64_t wanted = rollup_round_up(
+        &s->scale, later(item->frozen_min, later(view->time_floor, input->time_floor)));
+    if (wanted < s->frozen) {
+        const struct rollup_change change = {.action = ROLLUP_UNFREEZE,
+                                             .first = find_complete(r, v, view, wanted),
+                                             .last = s->frozen - 1,
+                                             .index = v->index};
+        if (!sql_failed(r->x->context) &&
+            (change.first > change.last ||
+             restore_change_buckets(r, view, change, &(struct buf){0}))) {
+            report(r, item, wanted, s->frozen);
+        }
+    }
+    r->x->backend->unpin(r->x->backend->self, v);
+    return !sql_failed(r->x->context);
+}

@@ -1,0 +1,314 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Compares a batch of old rows with the live rows, by times, values and keys. */
+#include "sql/restore/row_matcher.h"
+
+#include "tsdb/ended/loaded_series.h"
+#include "tsdb/query/key_lookup.h"
+
+static struct sql_context *context_of(const struct row_matcher *m)
+{
+    return m->restorer->x->context;
+}
+
+/* --- values --- */
+
+/* 'rows' has all columns of the old or the live table. */
+static struct hash128 hash_row(struct row_matcher *m, const struct rows *rows, size_t row,
+                               bool is_old)
+{
+    buf_reset(&m->scratch);
+    buf_put_u8(&m->scratch, 0);
+    for (size_t i = 1; i < m->map.old->column_count; i++) {
+        const struct mapped_field *f = &m->map.columns[i];
+        const struct rows_column *c = &rows->columns[(is_old ? i : f->place) - 1];
+        bool has_value = f->is_compared && !row_is_null(c, row);
+        buf_put_u8(&m->scratch, has_value);
+        if (has_value && value_is_long(f->to)) {
+            key_put_long(&m->scratch, rows_string(rows, c->words[row]));
+        } else if (has_value) {
+            key_put_word(&m->scratch, f->to,
+                         is_old ? field_map_word(f, c->words[row]) : c->words[row]);
+        }
+    }
+    return hash128(buf_bytes(&m->scratch));
+}
+
+static void add_live(struct row_matcher *m, const struct rows *rows, size_t row)
+{
+    if (!row_bag_add(&m->bag, hash_row(m, rows, row, false))) {
+        context_of(m)->error = m->bag.context->error;
+        sql_hint(context_of(m),
+                 "The table has no key, so RESTORE compares rows in memory. " RESTORE_HINT_AS);
+    }
+}
+
+static bool take_live(struct row_matcher *m, const struct rows *old, size_t row)
+{
+    return m->bag.left_count > 0 && row_bag_take(&m->bag, hash_row(m, old, row, true));
+}
+
+/* --- keys --- */
+
+/* Whether the old rows have all fields of a unique key. With 'always', none of them may be null. */
+static bool has_key(const struct field_map *map, const struct constraint *k, bool always)
+{
+    if (!constraint_identifies_rows(k)) {
+        return false;
+    }
+    struct key_fields fields = key_fields_of(map->live, k);
+    for (size_t i = 0; i < fields.count; i++) {
+        struct table_field f = table_field(map->live, fields.indexes[i]);
+        size_t place = (f.is_tag ? field_map_old_tag : field_map_old_column)(map, f.place);
+        if (place == FIELD_MISSING || (always && !f.not_null) ||
+            (!f.is_tag && !map->columns[place].is_compared)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The key that identifies every row, which is the primary key if possible. NULL: there is none. */
+static const struct constraint *identity_of(const struct field_map *map)
+{
+    const struct constraint *found = NULL;
+    for (size_t i = 0; i < map->live->declared.constraint_count; i++) {
+        const struct constraint *k = &map->live->declared.constraints[i];
+        if (has_key(map, k, true) && (found == NULL || k->kind == CONSTRAINT_PRIMARY_KEY)) {
+            found = k;
+        }
+    }
+    return found;
+}
+
+/* Appends a field of the key in its live form. False: it is null. */
+static bool put_key_field(struct row_matcher *m, struct table_field f, struct bytes series,
+                          size_t row)
+{
+    const struct rows *rows = &m->old.rows;
+    struct bytes value = {0};
+    uint64_t word = 0;
+    if (f.is_tag) {
+        if (!tags_find(series, m->map.live->tags[f.place].id, &value)) {
+            return false;
+        }
+        word = value_is_long(f.type) ? 0 : value_word_of_tag(f.type, value);
+    } else {
+        size_t place = field_map_old_column(&m->map, f.place);
+        if (place > 0 && row_is_null(&rows->columns[place - 1], row)) {
+            return false;
+        }
+        word =
+            field_map_word(&m->map.columns[place], place > 0 ? rows->columns[place - 1].words[row]
+                                                             : (uint64_t)rows->times[row]);
+        value = value_is_long(f.type) ? rows_string(rows, word) : value;
+    }
+    if (value_is_long(f.type)) {
+        key_put_long(&m->scratch, value);
+    } else {
+        key_put_word(&m->scratch, f.type, word);
+    }
+    return true;
+}
+
+static bool is_taken(struct row_matcher *m, struct key_lookup *lookup,
+                     const struct key_fields *fields, struct bytes series, size_t row)
+{
+    size_t count = 0;
+    struct err e;
+    buf_reset(&m->scratch);
+    for (size_t i = 0; i < fields->count; i++) {
+        if (!put_key_field(m, table_field(m->map.live, fields->indexes[i]), series, row)) {
+            return false;
+        }
+    }
+    return key_lookup_count(lookup, buf_bytes(&m->scratch), 1, &count, &e) == ERR_OK
+               ? count > 0
+               : sql_fail_with(context_of(m), &e);
+}
+
+static bool is_interrupted(void *context)
+{
+    return sql_interrupted(context);
+}
+
+static void match_key(struct row_matcher *m, const struct tsdb_view *v, const struct constraint *k,
+                      enum row_verdict verdict)
+{
+    struct sql_context *c = context_of(m);
+    const struct key_fields fields = key_fields_of(m->map.live, k);
+    struct key_lookup *lookup = key_lookup_open(v, m->map.live, &fields);
+    struct buf series = {0};
+    key_lookup_set_stop(lookup, (struct scan_stop){is_interrupted, c});
+    for (size_t i = 0; i < m->old.run_count && sql_continue(c); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        field_map_key(&m->map, row_batches_tags(&m->old, run), &series);
+        for (size_t row = run->first; row < run->end && !sql_failed(c); row++) {
+            if (m->verdicts.data[row] == ROW_MISSING &&
+                is_taken(m, lookup, &fields, buf_bytes(&series), row)) {
+                m->verdicts.data[row] = (uint8_t)verdict;
+            }
+        }
+    }
+    buf_deinit(&series);
+    key_lookup_close(lookup);
+}
+
+/* --- times --- */
+
+/* The live rows of one series. */
+struct live_rows {
+    struct row_merge *merge;
+    struct rows rows;
+    size_t at;
+    bool is_done;
+};
+
+/* Skips the earlier rows, and returns whether the next has this time. */
+static bool seek(struct sql_context *c, struct live_rows *l, int64_t time)
+{
+    for (;;) {
+        while (l->at < l->rows.count && l->rows.times[l->at] < time) {
+            l->at++;
+        }
+        if (l->at < l->rows.count || l->is_done || !sql_continue(c)) {
+            return l->at < l->rows.count && l->rows.times[l->at] == time;
+        }
+        struct err e;
+        rows_clear(&l->rows);
+        l->at = 0;
+        if (row_merge_next(l->merge, &l->rows, rows_batch_max(l->rows.column_count + 1),
+                           &l->is_done, &e) != ERR_OK) {
+            return sql_fail_with(c, &e);
+        }
+    }
+}
+
+static int64_t time_at(const struct row_matcher *m, size_t row)
+{
+    return m->old.rows.times[row] * m->map.columns[0].factor;
+}
+
+static void match_run(struct row_matcher *m, struct live_rows *l, const struct row_run *run,
+                      bool by_values)
+{
+    struct sql_context *c = context_of(m);
+    for (size_t row = run->first; row < run->end && !sql_failed(c); row++) {
+        int64_t time = time_at(m, row);
+        if (by_values && (m->bag_series_id != run->series_id || m->bag_time != time)) {
+            m->bag_series_id = run->series_id;
+            m->bag_time = time;
+            row_bag_clear(&m->bag);
+            while (!sql_failed(c) && seek(c, l, time)) {
+                add_live(m, &l->rows, l->at++);
+            }
+        }
+        if (by_values ? take_live(m, &m->old.rows, row) : seek(c, l, time)) {
+            m->verdicts.data[row] = ROW_PRESENT;
+        }
+    }
+}
+
+static void match_times(struct row_matcher *m, const struct tsdb_view *v, bool by_values)
+{
+    const struct table *t = m->map.live;
+    size_t count = by_values ? t->column_count - 1 : 0;
+    uint32_t *places = sql_new(m->restorer->x->arena, count + 1, sizeof *places);
+    for (uint32_t i = 0; i < count; i++) {
+        places[i] = i + 1;
+    }
+    struct live_rows l = {
+        .merge = row_merge_new(&(struct row_range){t, places, count, INT64_MIN, INT64_MAX})};
+    rows_init(&l.rows, t, places, count);
+    for (size_t i = 0; i < m->old.run_count && !sql_failed(context_of(m)); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        const struct series *s = NULL;
+        struct err e;
+        field_map_key(&m->map, row_batches_tags(&m->old, run), &m->scratch);
+        if (view_find_series(v, t, buf_bytes(&m->scratch), &s, &e) != ERR_OK) {
+            sql_fail_with(context_of(m), &e);
+            break;
+        }
+        l.at = l.rows.count;
+        l.is_done = s == NULL || time_at(m, run->end - 1) < t->time_floor;
+        if (!l.is_done) {
+            row_merge_set_times(l.merge, time_at(m, run->first), time_at(m, run->end - 1));
+            row_merge_begin(l.merge);
+            view_add_sources(v, s, l.merge);
+        }
+        match_run(m, &l, run, by_values);
+    }
+    row_merge_close(l.merge);
+    rows_deinit(&l.rows);
+}
+
+/* --- batches --- */
+
+bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
+                         const struct tsdb_view *live)
+{
+    struct sql_context *c = context_of(m);
+    struct row_batches b;
+    struct err e;
+    if (!table_has_row_ids(m->map.live) || identity_of(&m->map) != NULL) {
+        return true;
+    }
+    row_bag_clear(&m->bag);
+    row_batches_init(&b, live, m->map.live, INT64_MAX);
+    while (!b.is_done && sql_continue(c) &&
+           (row_batches_next(&b, &e) == ERR_OK || sql_fail_with(c, &e))) {
+        for (size_t row = 0; row < b.rows.count && !sql_failed(c); row++) {
+            add_live(m, &b.rows, row);
+        }
+    }
+    row_batches_deinit(&b);
+    row_batches_init(&b, s->view, m->map.old, INT64_MAX);
+    while (!b.is_done && m->bag.left_count > 0 && restore_source_continue(s) &&
+           (row_batches_next(&b, &e) == ERR_OK || restore_source_fail(s, &e))) {
+        for (size_t row = 0; row < b.rows.count; row++) {
+            (void)take_live(m, &b.rows, row);
+        }
+    }
+    row_batches_deinit(&b);
+    if (m->bag.left_count > 0 && !sql_failed(c)) {
+        sql_fail(
+            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+            "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
+            m->map.live->name);
+        sql_hint(c, RESTORE_HINT_AS);
+    }
+    row_bag_refill(&m->bag);
+    return !sql_failed(c);
+}
+
+void row_matcher_begin_batch(struct row_matcher *m)
+{
+    buf_reserve(&m->verdicts, m->old.rows.count + 1);
+    memset(m->verdicts.data, ROW_MISSING, m->old.rows.count);
+    m->has_compared_values = false;
+}
+
+bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live)
+{
+    const struct table *t = m->map.live;
+    const struct constraint *identity = identity_of(&m->map);
+    bool by_time = table_traits(t)->replaces_duplicates ||
+                   (identity != NULL && key_is_series_and_time(t, identity));
+    if (table_has_row_ids(t)) {
+        for (size_t row = 0; !m->has_compared_values && row < m->old.rows.count; row++) {
+            m->verdicts.data[row] = take_live(m, &m->old.rows, row) ? ROW_PRESENT : ROW_MISSING;
+        }
+    } else if (by_time || !m->has_compared_values) {
+        match_times(m, live, !by_time);
+    }
+    m->has_compared_values = true;
+    if (identity != NULL && !by_time && !m->skips_keys) {
+        match_key(m, live, identity, ROW_PRESENT);
+    }
+    for (size_t i = 0; i < t->declared.constraint_count && !m->skips_keys; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        if (k != identity && has_key(&m->map, k, false)) {
+            match_key(m, live, k, ROW_DISPLACED);
+        }
+    }
+    return !sql_failed(context_of(m));
+}

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides which old rows a live table lacks.
+ *
+ *   table                          an old row is present if a live row has
+ *   replacing                      its series and time
+ *   with a key                     its key
+ *   hypertable without a key       its series, time and values; each live row stands for one old row
+ *   ordinary table without a key   its values; each live row stands for one old row
+ *
+ * Times and keys are compared again in each attempt of a transaction, whose commit fails if another
+ * writer has taken one since. Values are compared once, because that uses up the live rows. */
+#ifndef TIDEMARK_SQL_RESTORE_ROW_MATCHER_H
+#define TIDEMARK_SQL_RESTORE_ROW_MATCHER_H
+
+#include "sql/restore/field_map.h"
+#include "sql/restore/row_bag.h"
+#include "sql/restore/row_batches.h"
+
+enum row_verdict { ROW_MISSING, ROW_PRESENT, ROW_DISPLACED, ROW_EXPIRED, ROW_VERDICT_COUNT };
+
+struct row_matcher {
+    struct restorer *restorer;
+    struct field_map map;
+    struct row_batches old;
+    struct buf verdicts; /* an enum row_verdict for each row of the batch */
+    bool skips_keys;     /* the table is new, and no key has collided yet */
+    bool has_compared_values;
+
+    /* The live rows of one series and time, which may span batches, or of a whole ordinary table. */
+    struct row_bag bag;
+    uint64_t bag_series_id;
+    int64_t bag_time;
+    struct buf scratch;
+};
+
+/* For an ordinary table without a key: reads its live rows. Fails with 55000 if one of them is not
+ * in the source, because it may be the new version of an old row. */
+bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
+                         const struct tsdb_view *live);
+void row_matcher_begin_batch(struct row_matcher *m);
+/* The map must have the table of the view. */
+bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live);
+
+#endif
