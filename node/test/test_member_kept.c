@@ -98,7 +98,7 @@ TEST(member_kept, a_checkpoint_goes_at_its_age_unless_it_is_pinned)
     solo_run(&s, 6000);
     EXPECT_UINT(count_kept(&s), 1);
     EXPECT(pin->state == KEPT_PIN_READY);
-    EXPECT_OK(solo_set(&s, "ts.checkpoint.keep", "0"));
+    EXPECT_OK(solo_set(&s, "ts.checkpoint.keep", "0ms"));
     solo_run(&s, 1000);
     EXPECT(kept_pin_is_lost(pin));
     EXPECT_UINT(member_kept_size(s.member), 0);

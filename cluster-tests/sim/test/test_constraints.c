@@ -70,6 +70,8 @@ static struct stage open_stage(const struct world_options *options)
     connect_to(&s, s.a, s.nodes[1]);
     connect_to(&s, s.b, s.nodes[0]);
     run(&s, s.b, "SET CLUSTER SETTING ts.wal.checkpoint_interval = '1h'", "");
+    run(&s, s.b, "SET CLUSTER SETTING ts.checkpoint.keep = 0",
+        ""); /* only scenes take checkpoints */
     for (size_t i = 0; shop_setup_statement(i) != NULL; i++) {
         run(&s, s.b, shop_setup_statement(i), "");
     }

@@ -5,7 +5,7 @@
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
 
-enum { CLEAN_PAUSE_MS = 1000, GIVING_WAY_MS = 10 * 1000 };
+enum { CLEAN_PAUSE_MS = 1000, GIVING_WAY_MS = 10 * 1000, GIVING_WAY_AGAIN_MS = 60 * 1000 };
 
 static bool takes_space(const struct kept_space *s)
 {
@@ -130,7 +130,8 @@ void kept_space_tick(struct member *m)
         s->clean_ms = m->now_ms + CLEAN_PAUSE_MS;
         member_checkpoint_clean(m, 0);
     }
-    if (!takes_space(s) && !member_disk_space_is_outdated(m)) {
+    if ((!takes_space(s) && !member_disk_space_is_outdated(m)) ||
+        m->now_ms >= s->giving_way_ms + GIVING_WAY_AGAIN_MS) {
         s->giving_way_ms = 0;
     }
     while (m->kept_waiting.first != NULL && !member_kept_is_giving_way(m)) {
