@@ -155,6 +155,8 @@ cluster_python_test(sql-model-tier sql-model/model.py LONG SKIP_CODE
     ARGS --tier --only series --seeds 2)
 cluster_python_test(sql-model-ended sql-model/model.py LONG SKIP_CODE
     ARGS --ended --only series --seeds 1)
+cluster_python_test(sql-model-mistakes sql-model/model.py LONG SKIP_CODE
+    ARGS --only mistakes --first 1 --seeds 1)
 cluster_python_test(sql-model-keep sql-model/model.py LONG SKIP_CODE
     ARGS --only keeping --seeds 1)
 # The threads of queries and of cold reads. The gate runs this test only under ThreadSanitizer.

@@ -24,12 +24,14 @@ import history  # noqa: E402
 import jobs  # noqa: E402
 import keeping  # noqa: E402
 import metric_writes  # noqa: E402
+import mistakes  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
 import relational.history  # noqa: E402
 import retiring  # noqa: E402
 import rollups  # noqa: E402
 import tiering  # noqa: E402
+import undoing  # noqa: E402
 import writers  # noqa: E402
 from end_checks import END_CHECKS  # noqa: E402
 from shrink import shrink  # noqa: E402
@@ -37,7 +39,7 @@ from shrink import shrink  # noqa: E402
 # A seed has a history of each family. These functions take the seed and the Oracle.
 FAMILIES = {"series": history.steps_of, "relational": relational.history.steps_of,
             "rollups": rollups.steps_of, "frozen": frozen.history.steps_of,
-            "keeping": keeping.steps_of,
+            "keeping": keeping.steps_of, "mistakes": mistakes.steps_of,
             "writers": writers.steps_of, "metrics": metric_writes.steps_of}
 # What a long run of a family must have met.
 EVIDENCE = {"series": ["requests of gRPC"], "relational": ["refused locks"],
@@ -45,6 +47,7 @@ EVIDENCE = {"series": ["requests of gRPC"], "relational": ["refused locks"],
             "frozen": ["compared frozen rows", "dropped buckets", "expiries", "protected rows",
                        "partly protected buckets", "recomputed rows"],
             "keeping": keeping.EVIDENCE,
+            "mistakes": ["restored rows", "rows restored under another name", "wrong retentions"],
             "writers": ["concurrent commits", "retries"], "metrics": ["requests of metrics"]}
 VIEW_FAMILIES = ["rollups", "frozen"]
 SHORT_VIEWS = {"rounds": 8, "sql_share": 0.85}
@@ -69,6 +72,8 @@ def parse_arguments():
     parser.add_argument("--tier", action="store_true",
                         help="move parts to a real S3 server on loopback")
     parser.add_argument("--ended", action="store_true", help="retire series at every chance")
+    parser.add_argument("--mistakes", action="store_true",
+                        help="drop or truncate between the steps of every family, and RESTORE")
     parser.add_argument("--jobs", type=int, default=1,
                         help="divide the seeds among this many processes with their own servers")
     parser.add_argument("--seconds", type=float, default=float("inf"),
@@ -119,7 +124,7 @@ class Test:
         return (f"{RUN} {sys.argv[0]} {self.arguments.programs}"
                 f" --first {first} --seeds {last - first + 1}" + f" --only {family}" * bool(family)
                 + f" --mode {self.arguments.mode}" * bool(self.arguments.mode)
-                + " --ended" * self.arguments.ended
+                + " --ended" * self.arguments.ended + " --mistakes" * self.arguments.mistakes
                 + " --tier" * self.arguments.tier + " --views" * self.arguments.views)
 
     def report(self, run, batch_first, difference, end_check=None):
@@ -147,6 +152,8 @@ class Test:
                     steps = FAMILIES[family](seed, run.oracle, **self.options)
                     if self.arguments.tier:
                         steps = tiering.with_tiering(seed, family, steps)
+                    if self.arguments.mistakes:
+                        steps = undoing.with_mistakes(seed, family, steps)
                     if self.arguments.ended:
                         steps = retiring.with_retiring(seed, family, steps)
                     run.play(printed(seed, steps) if self.arguments.print else steps)
@@ -178,6 +185,8 @@ class Test:
             self.outcomes["refused statements"] <= REFUSED_MAX * self.outcomes["statements"]
             and self.outcomes["refused queries"] <= REFUSED_MAX * self.outcomes["queries with rows"]
             and self.outcomes["compared rows"] > 0
+            and (not self.arguments.mistakes or self.families == ["mistakes"]
+                 or self.outcomes["undone mistakes"] > 0)
             and all(self.outcomes[name] > 0
                     for family in self.families for name in EVIDENCE.get(family, [])))
 
