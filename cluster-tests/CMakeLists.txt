@@ -142,7 +142,7 @@ foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards man
         describe timescale exporter rails tool_statements)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
-foreach(client downsampling dump go migrations)
+foreach(client downsampling dump go keep migrations)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py LONG SKIP_CODE)
 endforeach()
 

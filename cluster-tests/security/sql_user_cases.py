@@ -144,6 +144,13 @@ CASES = [
     *both("alter database", "alter ts database", OWNERS, "plant SET jit = off"),
     Case("create table", NEW_TABLE, OWNERS, after=DROP_TABLE),
     Case("alter table", "ALTER TABLE n ADD COLUMN w int8", OWNERS, NEW_TABLE, DROP_TABLE),
+    Case("alter database", "ALTER DATABASE plant KEEP ROWS FOREVER, 1h FOREVER", OWNERS,
+         after="ALTER DATABASE plant DROP HISTORY"),
+    *[Case(words, text, allowed, f"{NEW_TABLE} WITH (keep = 'ROWS FOREVER, 1h FOREVER')",
+           DROP_TABLE) for words, text, allowed in (
+        ("alter table", "ALTER TABLE n KEEP ROWS FOR 9y, 1h FOREVER", OWNERS),
+        ("alter table", "ALTER TABLE n DROP HISTORY", OWNERS),
+        ("truncate", "TRUNCATE n", WRITERS))],
     Case("drop table", "DROP TABLE n", OWNERS, NEW_TABLE, DROP_TABLE),
     Case("lock", "BEGIN; LOCK t IN ACCESS SHARE MODE", MEMBERS),
     Case("lock", "BEGIN; LOCK t IN ROW EXCLUSIVE MODE", WRITERS),

@@ -64,9 +64,11 @@ static enum err_code check_definition(const struct access *a, struct actor actor
         return code == ERR_OK ? check_changes(a, actor, d.body, e) : code;
     }
     struct rollup_change change;
+    /* A step that deletes from a level of history names its table, as ROLLUP_KEEP does. */
     bool keeps = d.command == COMMAND_ROLLUP &&
                  rollup_change_read(d.body, &change, NULL) == ERR_OK &&
-                 change.action == ROLLUP_KEEP;
+                 (change.action == ROLLUP_KEEP ||
+                  (change.action == ROLLUP_DELETE && !bytes_equal(change.view, d.table)));
     return access_need(a, actor, keeps ? ACCESS_DELETE : ACCESS_DEFINE, d.database, d.table, e);
 }
 

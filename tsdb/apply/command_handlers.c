@@ -216,6 +216,7 @@ static enum err_code apply_delete(struct command_run *r, struct err *e)
             rollup_mark_of_all(r->db, deletion.index, deletion.from, deletion.until);
         mark.series_first = deletion.ids.first;
         mark.series_last = deletion.ids.last;
+        range_delete_history(r->db, r->command->body, &deletion, &r->result->losses);
         rollup_note_delete(r->db, deletion.table_id, mark);
         struct time_range times = {mark.first, mark.last};
         rollup_count_frozen_delete(r->db, deletion.table_id, times, &r->result->losses);

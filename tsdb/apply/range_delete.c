@@ -4,9 +4,15 @@
 
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/rollup/history_times.h"
+#include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_store.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/state/db.h"
 
 enum {
@@ -124,6 +130,27 @@ static struct tombstones *set_with_tombstones(struct tsdb *db, const struct scan
     return with;
 }
 
+static bool is_purge(const struct scan_request *r)
+{
+    return r->filter_count == 0 && r->from == INT64_MIN && r->until < INT64_MAX && !r->empty;
+}
+
+/* A purge keeps history, and cannot wait for a refresh as SQL does. */
+static enum err_code check_history(const struct version *v, const struct scan_request *r,
+                                   struct err *e)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    if (!is_purge(r) || history_levels_of(v->catalog, r->table, levels) == 0) {
+        return ERR_OK;
+    }
+    const struct rollup_state *s = rollups_find(v->rollups, levels[0]->id);
+    return s->refresh_index != 0 && rollup_first_dirty(s) > r->until
+               ? ERR_OK
+               : err_set(e, ERR_FULL,
+                         "the history of these rows of \"%s\" is not stored yet: try again later",
+                         r->table->name);
+}
+
 enum err_code range_delete_apply(struct tsdb *db, struct bytes request, struct deletion *d,
                                  struct err *e)
 {
@@ -135,6 +162,9 @@ enum err_code range_delete_apply(struct tsdb *db, struct bytes request, struct d
         return code;
     }
     code = check_delete_room(t, catalog, e);
+    if (code == ERR_OK && !d->after_gaps) {
+        code = check_history(db->versions.current, &r, e);
+    }
     if (code != ERR_OK) {
         scan_request_deinit(&r);
         return code;
@@ -170,4 +200,68 @@ enum err_code range_delete_apply(struct tsdb *db, struct bytes request, struct d
     mem_free(runs.items);
     scan_request_deinit(&r);
     return code;
+}
+
+/* --- history --- */
+
+/* 'series' comes from list_series(). NULL: all. */
+static void remove_frozen(struct tsdb *db, const struct table *level, const struct id_list *series,
+                          const struct deletion *d)
+{
+    int64_t frozen = rollups_find(db->versions.current->rollups, level->id)->frozen;
+    struct time_range starts = history_starts_within(level, (struct time_range){d->from, d->until});
+    if (starts.first >= frozen || starts.first > starts.last) {
+        return;
+    }
+    starts.last = starts.last < frozen ? starts.last : frozen - 1;
+    struct store_change c = {.db = db, .view = level, .index = d->index};
+    if (series == NULL) {
+        store_change_remove_all(&c, starts);
+    }
+    for (size_t i = 0; series != NULL && i < series->count; i++) {
+        struct twin_room room;
+        const struct series *twin =
+            rollup_twin_find(level->store, series->items[i] / VGROUP_COUNT, &room);
+        if (twin != NULL) {
+            store_change_remove(&c, twin, starts);
+        }
+    }
+    struct version next = versions_copy(&db->versions);
+    store_change_end(&c, &next);
+    versions_put(&db->versions, next);
+}
+
+void range_delete_history(struct tsdb *db, struct bytes request, const struct deletion *d,
+                          struct write_losses *losses)
+{
+    const struct catalog *catalog = db->versions.current->catalog;
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(catalog, catalog_table_of_id(catalog, d->table_id), levels);
+    struct scan_request r;
+    if (count == 0 ||
+        scan_protobuf_read_delete(&r, catalog, request, d->after_gaps, NULL) != ERR_OK) {
+        return;
+    }
+    bool has_tags = r.filter_count > 0;
+    bool removes = d->from == INT64_MIN ? d->until == INT64_MAX : has_tags;
+    struct id_list series = {0};
+    if (removes && has_tags) {
+        list_series(db, &r, &series);
+    }
+    for (size_t i = 0; removes && i < count; i++) {
+        remove_frozen(db, levels[i], has_tags ? &series : NULL, d);
+    }
+    const struct version *v = db->versions.current;
+    if (is_purge(&r)) {
+        struct version next = versions_copy(&db->versions);
+        rollups_freeze_stored(&next.rollups, levels[0]->id, d->until);
+        versions_put(&db->versions, next);
+    } else if (removes ? history_is_cut(v, r.table, (struct time_range){d->from, d->until})
+                       : d->from < rollups_find(v->rollups, levels[0]->id)->frozen) {
+        write_losses_add(
+            losses, &(struct write_losses){
+                        .of[WRITE_LOSS_FROZEN_DELETES] = {.count = 1, .table_id = levels[0]->id}});
+    }
+    id_list_deinit(&series);
+    scan_request_deinit(&r);
 }

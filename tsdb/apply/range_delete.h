@@ -29,4 +29,11 @@ struct deletion {
 MUST_CHECK enum err_code range_delete_apply(struct tsdb *db, struct bytes request,
                                             struct deletion *d, struct err *e);
 
+struct write_losses;
+
+/* Removes the frozen history that an applied delete selects, by the rules of SQL's DELETE, and
+ * reports what remains. Call it before the buckets are marked as dirty. */
+void range_delete_history(struct tsdb *db, struct bytes request, const struct deletion *d,
+                          struct write_losses *losses);
+
 #endif

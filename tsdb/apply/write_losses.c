@@ -161,6 +161,23 @@ static void put_example(const struct write_loss *loss, bool of_tag, const struct
     buf_printf(out, "%s \"%s\")", table_is_rollup(t) ? "view" : "table", t->name);
 }
 
+static void put_history(enum write_loss_kind kind, const struct write_loss *loss,
+                        const struct table *level, struct buf *out)
+{
+    if (kind == WRITE_LOSS_FROZEN_ROWS) {
+        buf_printf(out,
+                   "%" PRIu64
+                   " %s stored but not counted in the history \"%s\", because its buckets of that "
+                   "time are frozen; aggregates include such rows with SET read_history = off",
+                   loss->count, loss->count == 1 ? "row is" : "rows are", level->name);
+    } else {
+        buf_printf(out,
+                   "the history \"%s\" may still count rows that the delete selects; only a delete "
+                   "by tags removes history, in whole buckets, for all times or from some time on",
+                   level->name);
+    }
+}
+
 void write_losses_describe(const struct write_losses *l, enum write_loss_kind kind,
                            const struct catalog *catalog, struct buf *out)
 {
@@ -177,6 +194,10 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
         put_example(loss, false, catalog, out);
         buf_printf(out, "; check the writer's clock and the precision, or raise the cluster "
                         "setting ts.future_rows.after");
+    } else if ((kind == WRITE_LOSS_FROZEN_ROWS || kind == WRITE_LOSS_FROZEN_DELETES) &&
+               write_loss_table(loss, catalog) != NULL &&
+               table_is_history(write_loss_table(loss, catalog))) {
+        put_history(kind, loss, write_loss_table(loss, catalog), out);
     } else if (kind == WRITE_LOSS_FROZEN_ROWS) {
         buf_printf(out, "%" PRIu64 " %s stored but not counted in a materialized view", loss->count,
                    one ? "row is" : "rows are");

@@ -81,9 +81,6 @@ static void take_buckets(struct table *view, const struct table *old)
     view->index_created = old->index_created;
     view->time_floor = floor_after(old, view->retention_ms);
     view->series = series_set_ref(old->series);
-    view->declared.origin_id = old->declared.origin_id;
-    view->declared.closed_index = old->declared.closed_index;
-    view->declared.closed_lease = old->declared.closed_lease;
 }
 
 /* 'old' lists the former levels, and ends with NULL. */
@@ -107,13 +104,37 @@ static enum err_code insert_levels(struct catalog *c, const struct table *t,
     return code;
 }
 
+/* Returns the hidden level into which a rewrite has copied frozen buckets for 't', or NULL. */
+static struct table *find_copied(const struct catalog *c, const struct table *t, size_t level)
+{
+    int64_t width = (int64_t)t->declared.history.levels[level].width_ms * table_units_per_ms(t);
+    for (size_t i = 0; i < catalog_list_count(c, CATALOG_CLOSED); i++) {
+        struct table *view = catalog_list_at(c, CATALOG_CLOSED, i);
+        if (table_is_history(view) && view->declared.rollup.source_id == t->id &&
+            view->declared.rollup.width == width) {
+            return view;
+        }
+    }
+    return NULL;
+}
+
 static enum err_code replace_levels(struct catalog *c, const struct table *removed,
                                     const struct table *added, struct err *e)
 {
     struct table *old[ROLLUP_LEVELS_MAX + 1] = {NULL};
     size_t count = 0;
+    bool is_new = added != NULL && (removed == NULL || removed->id != added->id);
     for (size_t i = 0; removed != NULL && i < removed->declared.history.level_count; i++) {
         struct table *view = find_level(c, removed, i);
+        if (view != NULL && !is_new) {
+            old[count++] = table_ref(view);
+        }
+        if (view != NULL) {
+            remove_table(c, view);
+        }
+    }
+    for (size_t i = 0; is_new && i < added->declared.history.level_count; i++) {
+        struct table *view = find_copied(c, added, i);
         if (view != NULL) {
             old[count++] = table_ref(view);
             remove_table(c, view);
@@ -153,19 +174,6 @@ static enum err_code inherit(struct catalog *c, const struct table **t, struct e
     return insert_table(c, heir, e);
 }
 
-/* Only a rewrite names a level: it closes the level, and then replaces it by a successor. */
-static enum err_code check_level_change(const struct table *removed, const struct table *added,
-                                        struct err *e)
-{
-    if (removed != NULL && added != NULL && table_is_history(removed) && table_is_history(added) &&
-        (added->id != removed->id || added->version == removed->version)) {
-        return ERR_OK;
-    }
-    return err_set(e, ERR_INVALID,
-                   "a level of history follows its table: change it with ALTER TABLE ... KEEP or "
-                   "DROP HISTORY");
-}
-
 enum err_code history_follow(struct catalog *c, const struct table *removed,
                              const struct table *added, struct err *e)
 {
@@ -174,14 +182,16 @@ enum err_code history_follow(struct catalog *c, const struct table *removed,
         return ERR_OK;
     }
     if (table_is_history(named) || (added != NULL && table_is_history(added))) {
-        return check_level_change(removed, added, e);
+        return err_set(e, ERR_INVALID,
+                       "a level of history follows its table: change it with ALTER TABLE ... KEEP "
+                       "or DROP HISTORY");
     }
     enum err_code code = ERR_OK;
     if (removed != NULL && added != NULL && table_has_history(removed)) {
         code = history_policy_check_change(&removed->declared.history, &added->declared.history,
                                            added->name, e);
-        if (added->id != removed->id || added->version == removed->version) {
-            return code;
+        if (added->id == removed->id && added->version == removed->version) {
+            return code; /* it was only closed or reopened */
         }
     } else if (added != NULL) {
         code = inherit(c, &added, e);
@@ -256,7 +266,8 @@ enum err_code history_change_database(const struct catalog *c, struct bytes requ
         d->retention_ms = r.retention_ms;
     }
     struct table_range range = catalog_tables_of(c, r.database);
-    for (size_t i = range.first; i < range.end && code == ERR_OK; i++) {
+    bool imposes = r.policy.level_count == 0 || r.start_ms != 0;
+    for (size_t i = range.first; imposes && i < range.end && code == ERR_OK; i++) {
         code = impose(n, catalog_table(c, i), d, r.start_ms, e);
     }
     if (code != ERR_OK) {

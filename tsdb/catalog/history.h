@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The history of a table under KEEP (docs/internals/history.md).
+/* The history of a table under KEEP (docs/reference/keep.md).
  *
  * Each level of the table's policy is a materialized view that storage computes, and that is
  * stacked on the next finer level. It has no query and no columns, and is read through its table.
@@ -40,7 +40,8 @@ struct table *history_level_new(const struct table *t, size_t level, const struc
 
 /* Derives the levels in the unshared catalog 'c', in which 'added' has just replaced 'removed'.
  * Either may be NULL. A new time-series table first takes the policy of its database. A rewrite
- * brings its own levels. After an error, 'c' must be discarded. */
+ * gets new levels, or the hidden ones that it has filled.
+ * After an error, 'c' must be discarded. */
 MUST_CHECK enum err_code history_follow(struct catalog *c, const struct table *removed,
                                         const struct table *added, struct err *e);
 /* Applies an encoded log.v1.KeepHistory to a database, and to its tables without their own policy. */

@@ -196,7 +196,7 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
     /* Refuse changes to a closed view. A table rewrite is copying its frozen buckets and would miss
      * them. */
     if (code == ERR_OK && !r.view->declared.is_filling && r.change.action != ROLLUP_AWAIT) {
-        code = table_need_open(r.view, e);
+        code = table_need_open(table_is_history(r.view) ? r.source : r.view, e);
     }
     struct rollup_record record = {0};
     struct cursor in = cursor_of(body);

@@ -279,6 +279,10 @@ void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct
         if (s->source_id != table_id || times.first >= s->frozen) {
             continue;
         }
+        /* SQL and range_delete_history() report what remains of history. */
+        if (table_is_history(catalog_table_of_id(v->catalog, s->id))) {
+            continue;
+        }
         int64_t kept = first_kept(v, s, tsdb_commit_time_us(db) / 1000);
         if (kept < s->frozen && kept <= times.last && times.first <= times.last) {
             write_losses_add(losses, &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {

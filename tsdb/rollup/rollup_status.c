@@ -68,7 +68,7 @@ static uint64_t expiry_delay_ms(const struct version *v, const struct table *vie
     if (input == NULL || input->retention_ms == 0) {
         return 0;
     }
-    int64_t held = s->watermark;
+    int64_t held = view->declared.rollup.history.is_partial ? INT64_MIN : s->watermark;
     for (size_t i = 0; i < s->marks.count; i++) {
         held = s->marks.items[i].first < held ? s->marks.items[i].first : held;
     }

@@ -11,6 +11,7 @@
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/transaction/named_series.h"
 #include "tsdb/transaction/series_step.h"
 #include "tsdb/transaction/step_walk.h"
@@ -135,6 +136,36 @@ static void take_older_series(struct overlay *o, struct table_range changed,
     }
 }
 
+static void note_change(struct overlay *o, const struct table *t)
+{
+    size_t count = o->view.changed_table_count;
+    bool is_new = rollup_is_source(&o->version, t->id);
+    for (size_t i = 0; is_new && i < count; i++) {
+        is_new = o->changed_tables[i] != t->id;
+    }
+    if (is_new) {
+        o->changed_tables =
+            mem_grow(o->changed_tables, &o->changed_capacity, count + 1, sizeof(uint64_t));
+        o->changed_tables[o->view.changed_table_count++] = t->id;
+        o->view.changed_tables = o->changed_tables;
+    }
+}
+
+/* The snapshot's buckets lack the columns that a level of history has gained since. */
+static void note_new_measures(struct overlay *o, const struct catalog *before)
+{
+    const struct catalog *now = o->version.catalog;
+    struct table_range changed = catalog_changed_tables(now, before);
+    for (size_t i = changed.first; i < changed.end; i++) {
+        const struct table *t = catalog_table(now, i);
+        const struct table *old = table_is_history(t) ? catalog_table_of_id(before, t->id) : NULL;
+        if (old != NULL &&
+            old->declared.rollup.history.word_id_next != t->declared.rollup.history.word_id_next) {
+            note_change(o, catalog_table_of_id(now, t->declared.rollup.source_id));
+        }
+    }
+}
+
 struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog)
 {
     const struct version *base = snapshot->version;
@@ -150,6 +181,7 @@ struct overlay *overlay_open(struct tsdb_view *snapshot, struct catalog *catalog
     o->view.own_index = OWN_INDEX_FIRST;
     o->id_next = PRIVATE_ID_FIRST;
     rest_on(o, snapshot);
+    note_new_measures(o, base->catalog);
     return o;
 }
 
@@ -276,21 +308,6 @@ static struct series *stand_in_for(struct overlay *o, const struct series *s)
 }
 
 /* --- steps --- */
-
-static void note_change(struct overlay *o, const struct table *t)
-{
-    size_t count = o->view.changed_table_count;
-    bool is_new = rollup_is_source(&o->version, t->id);
-    for (size_t i = 0; is_new && i < count; i++) {
-        is_new = o->changed_tables[i] != t->id;
-    }
-    if (is_new) {
-        o->changed_tables =
-            mem_grow(o->changed_tables, &o->changed_capacity, count + 1, sizeof(uint64_t));
-        o->changed_tables[o->view.changed_table_count++] = t->id;
-        o->view.changed_tables = o->changed_tables;
-    }
-}
 
 static void add_rows(struct overlay *o, struct write_batch *w)
 {
@@ -429,17 +446,54 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     return ERR_OK;
 }
 
+static enum err_code wake_named(struct overlay *o, const struct step *step, struct err *e);
+
+static void hide_history(struct overlay *o, const struct table *level,
+                         const struct rollup_change *change, struct bytes body)
+{
+    const struct table *source =
+        catalog_table_of_id(o->version.catalog, level->declared.rollup.source_id);
+    struct row_tombstones_draft draft = {0};
+    struct cursor in = cursor_of(body);
+    bool has_keys = false;
+    note_change(o, source);
+    o->is_movable = false;
+    for (struct bytes key; rollup_change_next_key(&in, &key); has_keys = true) {
+        struct twin_room room;
+        const struct series *twin =
+            rollup_twin_find(level->store, find_id(o, source, series_key_hash(key), key), &room);
+        if (twin != NULL) {
+            row_tombstones_draft_add(&draft,
+                                     (struct marked_series){twin->id, level->id, twin->vgroup},
+                                     change->first, change->last);
+        }
+    }
+    add_tombstones(o, &draft);
+    if (!has_keys) {
+        hide_all(o,
+                 &(struct own_delete){level->id, {o->view.own_index, change->first, change->last}});
+    }
+}
+
 /* Adds a step that changes the buckets of a materialized view. A freeze is visible at once, because
- * the source rows of its buckets are deleted next. Other changes become visible after the
+ * the source rows of its buckets are deleted next. So is a delete of history.
+ * Other changes become visible after the
  * commit. */
 static enum err_code add_bucket_change(struct overlay *o, const struct step *step, struct err *e)
 {
-    (void)e;
     struct definition_step d;
     struct rollup_change change;
     if (definition_step_read(step->body, &d, NULL) != ERR_OK || d.command != COMMAND_ROLLUP ||
         rollup_change_read(d.body, &change, NULL) != ERR_OK) {
         return ERR_OK;
+    }
+    struct table *view = NULL;
+    if (change.action == ROLLUP_DELETE && change.first <= change.last &&
+        catalog_find(o->version.catalog, change.database, change.view, &view, NULL) == ERR_OK &&
+        table_is_history(view)) {
+        enum err_code code = o->view.loaded != NULL ? wake_named(o, step, e) : ERR_OK;
+        hide_history(o, view, &change, d.body);
+        return code;
     }
     const struct rollup_state *s = rollups_find(o->version.rollups, change.view_id);
     const struct table *source =
@@ -478,6 +532,7 @@ static enum err_code next_step(struct overlay *o, struct cursor *steps, struct s
     if (code == ERR_OK && walk.catalog != before) {
         o->version.catalog = catalog_with_floors_in(
             walk.catalog, catalog_changed_tables(walk.catalog, before), higher_floor, before);
+        note_new_measures(o, before);
         catalog_unref(before);
     }
     step_walk_end(&walk);

@@ -6,8 +6,21 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_procedure.h"
 #include "sql/core/sql_strings.h"
+#include "tsdb/catalog/catalog_lists.h"
 
 enum { OID_PG_EXTENSION = 3079, OID_EXTENSION = 13001 };
+
+bool sql_next_stored_view(const struct sql_context *c, size_t *position, struct sql_class *k)
+{
+    while (c->catalog != NULL && *position < catalog_list_count(c->catalog, CATALOG_ROLLUPS)) {
+        const struct table *t = catalog_list_at(c->catalog, CATALOG_ROLLUPS, (*position)++);
+        if (strcmp(t->database, c->settings->database) == 0 && sql_class_may_see(c, t)) {
+            *k = sql_class_of_table(c, t);
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Returns the OID of the next materialized view's bucket table, or 0 after the last. The table is
  * listed even if the user may not export the buckets, so that pg_dump fails instead of silently
@@ -15,12 +28,9 @@ enum { OID_PG_EXTENSION = 3079, OID_EXTENSION = 13001 };
 static uint32_t next_table(struct sql_context *c, size_t *position, struct sql_class *view)
 {
     bool is_dumping = sql_is_dump_session(c) || sql_is_pg_dump(c);
-    while (is_dumping && sql_class_next_defined(c, position, view)) {
-        if (view->kind == 'm') {
-            return view->oid + SQL_OID_BUCKETS_OFFSET;
-        }
-    }
-    return 0;
+    return is_dumping && sql_next_stored_view(c, position, view)
+               ? view->oid + SQL_OID_BUCKETS_OFFSET
+               : 0;
 }
 
 void sql_bucket_tables_fill_class(struct sql_row *r)

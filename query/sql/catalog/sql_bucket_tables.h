@@ -17,6 +17,11 @@
 #define SQL_BUCKETS_COLUMN "stored buckets"
 #define SQL_BUCKETS_FUNCTION "export_buckets"
 
+struct sql_class;
+
+/* Steps through the visible materialized views and levels of history of the database. */
+bool sql_next_stored_view(const struct sql_context *c, size_t *position, struct sql_class *k);
+
 /* These three add the rows that describe the bucket tables to pg_class, pg_attribute and
  * pg_depend. */
 void sql_bucket_tables_fill_class(struct sql_row *r);

@@ -8,6 +8,7 @@
 #include "sql/catalog/sql_vacuum_figures.h"
 #include "sql/core/sql_guard.h"
 #include "sql/core/sql_strings.h"
+#include "sql/describe/keep_text.h"
 #include "sql/describe/sql_describe.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -33,6 +34,10 @@ static void fill_database_settings(struct sql_row *r)
         struct database_setting s;
         for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &s);) {
             sql_names_add(r->arena, &items, sql_printf(r->arena, "%s=%s", s.name, s.value));
+        }
+        const char *keep = keep_text_of_database(r->arena, d);
+        if (keep != NULL) {
+            sql_names_add(r->arena, &items, sql_printf(r->arena, KEEP_SETTING "=%s", keep));
         }
         if (items.count > 0) {
             sql_row_integer(r, "setdatabase", sql_database_oid(name));

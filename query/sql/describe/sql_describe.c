@@ -8,6 +8,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/core/sql_strings.h"
+#include "sql/describe/keep_text.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/time_unit.h"
@@ -199,6 +200,10 @@ struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
     }
     if (table_has_row_ids(t)) {
         return options;
+    }
+    const char *keep = keep_text_of_table(a, t);
+    if (keep != NULL) {
+        add_option(a, &options, keep_option_name(t), bytes_str(keep));
     }
     bool replaces = table_traits(t)->replaces_duplicates;
     add_option(a, &options, "kind", bytes_str(table_traits(t)->option));

@@ -123,6 +123,7 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
     bool has_range = is_range(t, node);
     bool is_left = has_range && ((struct sql_node *)node->args.items[0])->kind == SQL_NODE_NAME;
     if (!has_range || (is_between && (node->is_symmetric || !is_left))) {
+        out->has_odd_times = true;
         sql_list_add(a, &out->ends, node);
         return false;
     }
@@ -150,7 +151,8 @@ static void sort_condition(const struct sql_changed_table *t, struct sql_node *n
         }
     } else if (reads_only(t, node, THE_TAGS)) {
         sql_list_add(t->binding->arena, &out->of_tags, node);
-        out->is_of_time &= reads_only(t, node, NO_COLUMN);
+        out->selects_series |= !reads_only(t, node, NO_COLUMN);
+        out->is_of_time &= !out->selects_series;
     } else if (reads_only(t, node, THE_TIME)) {
         out->is_prefix &= sort_time_condition(t, node, out);
     } else {

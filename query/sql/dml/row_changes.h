@@ -72,8 +72,10 @@ struct sql_condition_parts {
     struct sql_list starts;  /* lower bounds of the time */
     /* Upper bounds of the time, and any other condition that reads only the time. */
     struct sql_list ends;
-    bool has_others; /* some conditions fit none of the lists */
-    bool is_of_time; /* all conditions read only the time, and 'ends' is not empty */
+    bool has_others;     /* some conditions fit none of the lists */
+    bool selects_series; /* a condition of 'of_tags' reads a tag */
+    bool has_odd_times;  /* a condition of 'ends' is no upper bound */
+    bool is_of_time;     /* all conditions read only the time, and 'ends' is not empty */
     /* is_of_time holds, and the conditions' form shows that they select all rows before some
      * time. */
     bool is_prefix;

@@ -2,6 +2,7 @@
 /* The options time_unit, tsdb.* and timescaledb.* of CREATE TABLE and ALTER TABLE. */
 #include "sql/hypertables/hypertables.h"
 #include "sql/hypertables/retention_start.h"
+#include "sql/tables/alter_history.h"
 #include "sql/types/sql_text.h"
 #include "tsdb/catalog/time_unit.h"
 
@@ -133,6 +134,7 @@ void draft_apply_options(struct table_draft *d, const struct create_table *t)
             draft_set_time_unit(d, options->unit_ns);
         }
         d->table->retention_ms = t->retention_ms;
+        draft_apply_keep(d, t);
         retention_start_apply_option(d, t->options[OPTION_RETENTION_START]);
         if (t->has_kind) {
             /* No notice is needed: with an explicit kind, as in a dump, the layout is fully

@@ -7,6 +7,8 @@
 #include "sql/core/sql_guard.h"
 #include "sql/rollups/rollups.h"
 #include "sql/states/view_engine.h"
+#include "tsdb/catalog/history.h"
+#include "tsdb/rollup/history_convert.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -14,6 +16,9 @@ struct bucket_export {
     const struct table *view;
     struct rollup_engine *engine;
     struct rollup_export *records;
+    /* For a level of history: that level as a new table would have it, whose measures are sorted. */
+    struct table *fresh;
+    struct history_converter *converter;
 };
 
 static void close_export(void *export)
@@ -21,6 +26,8 @@ static void close_export(void *export)
     struct bucket_export *x = export;
     if (x != NULL) {
         rollup_export_close(x->records);
+        history_converter_close(x->converter);
+        table_unref(x->fresh);
         sql_view_engine_close(x->engine);
         mem_free(x);
     }
@@ -45,7 +52,8 @@ static const struct table *find_view(struct sql_call *call)
         return NULL;
     }
     const struct table *t = catalog_table_of_id(c->catalog, k.stored->declared.rollup.source_id);
-    if (sql_need_rights(c, ACCESS_SELECT, t->database, k.name) && !sql_class_may_see(c, t)) {
+    if (sql_need_rights(c, ACCESS_SELECT, t->database, sql_history_table(c, k.stored)->name) &&
+        !sql_class_may_see(c, t)) {
         sql_fail(c, SQLSTATE_INSUFFICIENT_PRIVILEGE,
                  "permission denied: the buckets of \"%s\" also need SELECT on its table", k.name);
     }
@@ -85,7 +93,15 @@ static bool begin_export(struct sql_call *call)
     const struct table *source = rollup_source_of(call->context->catalog, view);
     int64_t frozen = table_is_rollup(source) ? first_exported(call->arena, source) : INT64_MIN;
     end_export(call->site);
-    struct bucket_export *x = mem_alloc(sizeof *x);
+    struct bucket_export *x = mem_zalloc(sizeof *x);
+    if (table_is_history(view)) {
+        const struct table *t = sql_history_table(call->context, view);
+        x->fresh = history_level_new(t, 0, NULL);
+        x->fresh->declared.rollup.width = view->declared.rollup.width;
+        x->fresh->declared.rollup.origin = view->declared.rollup.origin;
+        x->converter =
+            history_converter_open(&view->declared.rollup, &x->fresh->declared.rollup, t, NULL);
+    }
     x->view = view;
     x->engine = sql_view_engine_open(call->context->settings->io);
     x->records = rollup_export_open(call->context->view, view, first, frozen, x->engine);
@@ -117,8 +133,11 @@ static bool export_buckets(struct sql_call *call)
         bool done = false;
         struct err e;
         bool was_paused = sql_guard_pause();
-        enum err_code code = rollup_export_next(
-            ((struct bucket_export *)call->site->cache)->records, &record, &done, &e);
+        const struct bucket_export *x = call->site->cache;
+        enum err_code code = rollup_export_next(x->records, &record, &done, &e);
+        if (code == ERR_OK && x->converter != NULL) {
+            code = history_convert_record(x->converter, &record, &e);
+        }
         sql_guard_resume(was_paused);
         if (code != ERR_OK) {
             return sql_fail_with(call->context, &e);

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The virtual tables that list materialized views. */
+#include "sql/catalog/sql_bucket_tables.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/rollups/rollups.h"
 #include "sql/types/sql_time.h"
-#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
 
@@ -92,24 +92,11 @@ static void set_status(struct sql_row *r, const struct table *view, const struct
     }
 }
 
-/* Unlike next_view(), it includes the levels of history. */
-static bool next_rollup(const struct sql_context *c, size_t *position, struct sql_class *k)
-{
-    while (c->catalog != NULL && *position < catalog_list_count(c->catalog, CATALOG_ROLLUPS)) {
-        const struct table *t = catalog_list_at(c->catalog, CATALOG_ROLLUPS, (*position)++);
-        if (strcmp(t->database, c->settings->database) == 0 && sql_class_may_see(c, t)) {
-            *k = sql_class_of_table(c, t);
-            return true;
-        }
-    }
-    return false;
-}
-
 static void fill_statistics(struct sql_row *r)
 {
     const struct sql_context *c = r->context;
     struct sql_class k;
-    for (size_t position = 0; c->view != NULL && next_rollup(c, &position, &k);) {
+    for (size_t position = 0; c->view != NULL && sql_next_stored_view(c, &position, &k);) {
         const struct table *view = k.stored;
         struct rollup_status status = rollup_status_of(c->view->version, view, sql_now_ms(c));
         sql_row_integer(r, "relid", k.oid);

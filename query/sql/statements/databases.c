@@ -8,6 +8,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"
+#include "sql/describe/keep_text.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/definitions.h"
@@ -413,6 +414,10 @@ void sql_set_database_setting(struct sql_execution *x, const char *database,
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                  "the settings of a database need cluster version 4");
         sql_hint(c, "Run 'tidemark upgrade finalize', or use SET in each session.");
+        return;
+    }
+    if (a.name != NULL && strcasecmp(a.name, KEEP_SETTING) == 0) {
+        keep_set_default(x, database, a.value);
         return;
     }
     if (!check_assignment(x, database, &a) || !sql_need_database(x, database)) {

@@ -2,6 +2,7 @@
 /* Prints the statements that recreate a relation, for SHOW CREATE and EXPORT. */
 #include <inttypes.h>
 
+#include "sql/describe/keep_text.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
@@ -193,12 +194,20 @@ static void print_key(const struct table *t, bool with_time, struct buf *out)
 static void print_last_options(struct sql_arena *a, const struct table *t, struct buf *out)
 {
     const char *start = sql_describe_retention_start(a, t);
-    if (start != NULL) {
-        buf_printf(out, " WITH (retention_start = '%s'%s)", start,
-                   t->joins_rows ? ", joins_rows" : "");
-    } else if (t->joins_rows) {
-        buf_printf(out, " WITH (joins_rows)");
+    const char *keep = keep_text_of_table(a, t);
+    size_t count = 0;
+    if (keep != NULL) {
+        buf_printf(out, " WITH (%s = ", keep_option_name(t));
+        sql_print_string(keep, out);
+        count++;
     }
+    if (start != NULL) {
+        buf_printf(out, "%sretention_start = '%s'", count++ > 0 ? ", " : " WITH (", start);
+    }
+    if (t->joins_rows) {
+        buf_printf(out, "%sjoins_rows", count++ > 0 ? ", " : " WITH (");
+    }
+    buf_printf(out, "%s", count > 0 ? ")" : "");
 }
 
 /* Whether a primary tag is an identity column. CREATE TABLE would then make an ordinary table,

@@ -85,6 +85,20 @@ const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
     return k;
 }
 
+const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *text, bool of_table)
+{
+    struct sql_parser p;
+    sql_parser_init(&p, a, bytes_str(text));
+    const struct keep_clause *k = of_table && sql_accept(&p, "off")
+                                      ? sql_new(a, 1, sizeof *k)
+                                      : keep_clause_parse(&p, of_table);
+    if (p.token.kind != SQL_TOKEN_END) {
+        sql_syntax_error(&p);
+    }
+    a->context->error.position = 0; /* it is no position in the statement */
+    return k;
+}
+
 bool keep_is_available(struct sql_context *c)
 {
     struct err e;
@@ -143,6 +157,20 @@ static const char *remark_on(const struct table *t, const struct keep_clause *k)
                : NULL;
 }
 
+static bool propose(struct sql_execution *x, const char *name, const struct keep_clause *k,
+                    uint64_t start_ms)
+{
+    struct buf policy = {0};
+    struct buf body = {0};
+    history_policy_encode(&k->policy, &policy);
+    wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
+    wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
+    wire_put_uint(&body, PB_KEEP_HISTORY_RETENTION_MS, k->rows_ms);
+    wire_put_uint(&body, PB_KEEP_HISTORY_START_MS, start_ms);
+    buf_deinit(&policy);
+    return sql_define(x, COMMAND_KEEP_HISTORY, &body, k->policy.level_count == 0, ERR_OK);
+}
+
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k)
 {
     const struct catalog *before = sql_execution_newest_catalog(x, false);
@@ -151,15 +179,7 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     }
     const struct database *d = catalog_find_database(before, bytes_str(name));
     bool drops = k->policy.level_count == 0;
-    struct buf policy = {0};
-    struct buf body = {0};
-    history_policy_encode(&k->policy, &policy);
-    wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
-    wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
-    wire_put_uint(&body, PB_KEEP_HISTORY_RETENTION_MS, k->rows_ms);
-    wire_put_uint(&body, PB_KEEP_HISTORY_START_MS, drops ? 0 : keep_start_ms(x->context));
-    buf_deinit(&policy);
-    if (!sql_define(x, COMMAND_KEEP_HISTORY, &body, drops, ERR_OK)) {
+    if (!propose(x, name, k, drops ? 0 : keep_start_ms(x->context))) {
         return;
     }
     if (drops) {
@@ -180,26 +200,14 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     }
 }
 
-bool keep_print_table(const struct table *t, bool is_qualified, struct buf *out)
+void keep_set_default(struct sql_execution *x, const char *name, const char *text)
 {
-    if (!table_has_history(t) && !t->declared.history.is_own) {
-        return false;
+    struct sql_context *c = x->context;
+    const struct keep_clause *k = text != NULL ? keep_clause_of_text(x->arena, text, false) : NULL;
+    if (k == NULL) {
+        sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "the KEEP of a database cannot be reset");
+        sql_hint(c, "ALTER DATABASE ... DROP HISTORY removes it, with the history of the tables.");
+    } else if (!sql_failed(c) && keep_is_available(c) && sql_need_database(x, name)) {
+        (void)propose(x, name, k, 0);
     }
-    buf_printf(out, "ALTER TABLE %s", is_qualified ? "public." : "");
-    sql_quote_name(bytes_str(t->name), out);
-    if (!table_has_history(t)) {
-        buf_printf(out, " DROP ALL HISTORY");
-        return true;
-    }
-    buf_put_u8(out, ' ');
-    history_policy_print(&t->declared.history, t->retention_ms, out);
-    size_t count = 0;
-    for (size_t i = 1; i < t->column_count; i++) {
-        if (t->columns[i].declared.lacks_history) {
-            buf_printf(out, "%s", count++ == 0 ? " EXCEPT (" : ", ");
-            sql_quote_name(bytes_str(t->columns[i].name), out);
-        }
-    }
-    buf_printf(out, "%s", count > 0 ? ")" : "");
-    return true;
 }

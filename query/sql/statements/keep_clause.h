@@ -16,6 +16,8 @@ struct keep_clause {
 
 /* Parses what follows the word KEEP. */
 const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table);
+/* Parses the value of an option (sql/describe/keep_text.h). */
+const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *text, bool of_table);
 /* Fails below cluster version 5. */
 bool keep_is_available(struct sql_context *c);
 /* The retention start that a changed KEEP sets, which is a day ahead. */
@@ -24,8 +26,7 @@ void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k);
 /* Says that the rows of the table or database 'name' still expire after DROP HISTORY. */
 void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms);
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k);
-/* Appends the ALTER TABLE statement that gives a table its history, without a semicolon. Returns
- * false if the table needs none. */
-bool keep_print_table(const struct table *t, bool is_qualified, struct buf *out);
+/* Gives a database a policy for its later tables only, as a dump does. 'text' may be NULL. */
+void keep_set_default(struct sql_execution *x, const char *name, const char *text);
 
 #endif

@@ -2,6 +2,7 @@
 /* The SHOW statements on databases and tables. */
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/describe/keep_text.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
@@ -110,6 +111,11 @@ static void run_create_database(struct sql_execution *x)
     }
     struct buf text = {0};
     sql_print_database(d, &text);
+    if (d->history.level_count > 0) {
+        buf_printf(&text, ";\nALTER DATABASE ");
+        sql_quote_name(bytes_str(d->name), &text);
+        buf_printf(&text, " KEEP %s", keep_text_of_database(x->arena, d));
+    }
     add_named(x, d->name, &text);
 }
 
@@ -273,6 +279,7 @@ static void run_create_table(struct sql_execution *x)
 {
     const struct table *t = sql_need_shown_table(x);
     if (t != NULL) {
+        t = sql_history_table(x->context, t);
         struct buf text = {0};
         print_with_sequences(x->arena, t, &text);
         add_named(x, t->name, &text);

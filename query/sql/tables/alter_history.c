@@ -3,11 +3,15 @@
 #include "sql/tables/alter_history.h"
 
 #include "proto/cluster_version.h"
+#include "sql/hypertables/retention_start.h"
 #include "sql/statements/keep_clause.h"
 #include "tsdb/catalog/history.h"
 
+/* At most one field is set. None: DROP HISTORY. */
 struct alter_history {
-    const struct keep_clause *keep; /* NULL: it is no KEEP */
+    const struct keep_clause *keep;
+    struct sql_table_name view;
+    const char *retention_start;
 };
 
 bool alter_history_parse(struct sql_parser *p, struct alter_table *alter)
@@ -15,6 +19,11 @@ bool alter_history_parse(struct sql_parser *p, struct alter_table *alter)
     struct alter_history *h = sql_new(p->arena, 1, sizeof *h);
     if (sql_accept(p, "keep")) {
         h->keep = keep_clause_parse(p, true);
+    } else if (sql_accept(p, "load history from")) {
+        h->view = sql_parse_table_name(p);
+    } else if (sql_accept(p, "set ( retention_start")) {
+        h->retention_start = parse_option_value(p);
+        sql_expect(p, ")");
     } else if (!sql_accept(p, "drop all history")) {
         alter->history = sql_at(p, "drop history") ? h : NULL;
         return false;
@@ -120,13 +129,24 @@ bool alter_history_run(struct sql_execution *x, struct sql_named named,
         (alter->actions.count > 0 && drops_column(c, named.table, alter->actions))) {
         return false;
     }
+    struct table_draft d;
+    if (h->retention_start != NULL) {
+        if (sql_named_is(c, named, SQL_RELATION_TABLE) && table_draft_change(&d, x, named.table)) {
+            retention_start_apply_option(&d, h->retention_start);
+            table_draft_put(&d);
+        }
+        return true;
+    }
     if (!table_can_have_history(named.table) || named.index != NULL) {
         sql_fail(
             c, SQLSTATE_WRONG_OBJECT_TYPE,
             "\"%s\" cannot keep history, which needs a time-series table whose time is a timestamp",
             alter->name.name);
     }
-    struct table_draft d;
+    if (h->view.name != NULL && keep_is_available(c)) {
+        alter_history_load(x, named.table, h->view);
+        return true;
+    }
     if (!keep_is_available(c) || !table_draft_change(&d, x, named.table)) {
         return true;
     }
@@ -136,4 +156,23 @@ bool alter_history_run(struct sql_execution *x, struct sql_named named,
         run_drop(&d);
     }
     return true;
+}
+
+/* Unlike the statement, the option sets no retention start, because a dump has its own. */
+void draft_apply_keep(struct table_draft *d, const struct create_table *t)
+{
+    struct sql_context *c = d->x->context;
+    bool is_own = t->options[OPTION_KEEP] != NULL;
+    const char *text = t->options[is_own ? OPTION_KEEP : OPTION_INHERITED_KEEP];
+    if (text == NULL || sql_failed(c) || !keep_is_available(c)) {
+        return;
+    }
+    const struct keep_clause *k = keep_clause_of_text(d->x->arena, text, true);
+    check_excepted(c, d->table, k->excepted);
+    if (!sql_failed(c)) {
+        (void)set_excepted(d->table, k->excepted);
+        d->table->declared.history = k->policy;
+        d->table->declared.history.is_own = is_own;
+        d->table->retention_ms = k->policy.level_count > 0 ? k->rows_ms : d->table->retention_ms;
+    }
 }

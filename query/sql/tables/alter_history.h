@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* ALTER TABLE ... KEEP, DROP HISTORY and LOAD HISTORY. Each is the only action of its statement.
+/* ALTER TABLE ... KEEP, DROP HISTORY, LOAD HISTORY and SET (retention_start).
+ * Each is the only action of its statement.
  *
  * DROP HISTORY could also drop a column of that name, as it does in release 0.4.0. So it is parsed
  * both ways, and the table decides. DROP ALL HISTORY and DROP COLUMN history leave no doubt. */
@@ -12,5 +13,11 @@
 bool alter_history_parse(struct sql_parser *p, struct alter_table *alter);
 bool alter_history_run(struct sql_execution *x, struct sql_named named,
                        const struct alter_table *alter);
+
+/* load_history.c: copies the frozen buckets of a view into the history of 't'. It commits them in
+ * slices, and can be repeated. */
+void alter_history_load(struct sql_execution *x, const struct table *t, struct sql_table_name view);
+/* Applies the options keep and inherited_keep of CREATE TABLE to a draft that has its columns. */
+void draft_apply_keep(struct table_draft *d, const struct create_table *t);
 
 #endif

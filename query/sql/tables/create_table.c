@@ -38,7 +38,8 @@ static bool has_tags(const struct create_table *t)
 
 static bool has_time_series_clause(const struct create_table *t)
 {
-    bool expires = t->has_retention || t->options[OPTION_RETENTION_START] != NULL;
+    bool expires = t->has_retention || t->options[OPTION_RETENTION_START] != NULL ||
+                   t->options[OPTION_KEEP] != NULL || t->options[OPTION_INHERITED_KEEP] != NULL;
     return (expires && !t->hypertable.makes_one) || t->joins_rows || has_tags(t);
 }
 

@@ -2,6 +2,7 @@
 /* CREATE TABLE with PRIMARY TAGS, or with a time in its PRIMARY KEY. */
 #include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
+#include "sql/tables/alter_history.h"
 
 struct time_series {
     struct sql_execution *x;
@@ -98,7 +99,8 @@ static void add_field(struct table_draft *d, const struct column_clause *column)
 static bool is_plain(const struct time_series *s)
 {
     const struct create_table *t = s->tree;
-    bool is = t->constraints.count == 0 && t->options[OPTION_RETENTION_START] == NULL;
+    bool is = t->constraints.count == 0 && t->options[OPTION_RETENTION_START] == NULL &&
+              t->options[OPTION_KEEP] == NULL && t->options[OPTION_INHERITED_KEEP] == NULL;
     for (uint32_t i = 0; i < t->columns.count; i++) {
         is &= is_plain_column(s->x->context, column_at(t, i), s->time->field.precision);
     }
@@ -119,7 +121,6 @@ static bool create(const struct time_series *s)
     }
     d.table->precision = s->time->field.precision;
     d.table->retention_ms = retention_of(s);
-    retention_start_apply_option(&d, t->options[OPTION_RETENTION_START]);
     d.table->joins_rows = t->joins_rows;
     add_field(&d, s->time);
     for (uint32_t i = 0; i < t->columns.count && sql_continue(s->x->context); i++) {
@@ -127,6 +128,8 @@ static bool create(const struct time_series *s)
             add_field(&d, column_at(t, i));
         }
     }
+    draft_apply_keep(&d, t);
+    retention_start_apply_option(&d, t->options[OPTION_RETENTION_START]);
     draft_add_constraints(&d, t->constraints);
     return is_apart ? create_plain_table(&d, t) : table_draft_put(&d) != NULL;
 }

@@ -151,7 +151,7 @@ static bool fills_kept_series(const struct table_draft *d, const struct field_so
     return source->value != NULL && find_column(d->table, source->field, &index) &&
            table_field(d->table, index).is_tag &&
            catalog_cluster_version(catalog) >= CLUSTER_VERSION_4 &&
-           sql_dependent_rollup(catalog, d->before, NULL) != NULL;
+           (table_has_history(d->before) || sql_dependent_rollup(catalog, d->before, NULL) != NULL);
 }
 
 /* Whether the existing rows must be rewritten. A new nullable column without a default needs no

@@ -19,6 +19,8 @@ static const char *const names[OPTION_COUNT] = {
     [OPTION_TAGS_LAST] = "tags_last",
     [OPTION_JOINS_ROWS] = "joins_rows",
     [OPTION_RETENTION_START] = "retention_start",
+    [OPTION_KEEP] = "keep",
+    [OPTION_INHERITED_KEEP] = "inherited_keep",
 };
 
 /* --- syntax --- */

@@ -5,6 +5,7 @@
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/core/sql_strings.h"
+#include "sql/describe/keep_text.h"
 #include "sql/parser/sql_print.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/session/sql_session.h"
@@ -13,6 +14,7 @@
 #include "sql/tables/sql_relation_names.h"
 #include "sql/transfer/export_parquet.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
@@ -93,7 +95,7 @@ static void bind_database(struct sql_arena *a, const char *name, struct sql_list
     }
     for (size_t i = 0; i < catalog_table_count(c->catalog) && !sql_failed(c); i++) {
         struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, name) != 0 || t->declared.is_filling) {
+        if (strcmp(t->database, name) != 0 || table_is_unlisted(t)) {
             continue;
         }
         sql_list_add(a, tables, t);
@@ -158,8 +160,13 @@ static void bind_export(struct sql_binding *b)
     b->column_count = tree->path != NULL ? 1 : 0;
 }
 
-static void print_settings(const struct database *d, struct buf *out)
+static void print_settings(struct sql_arena *a, const struct database *d, struct buf *out)
 {
+    if (d != NULL && d->history.level_count > 0) {
+        buf_printf(out, "ALTER DATABASE ");
+        sql_quote_name(bytes_str(d->name), out);
+        buf_printf(out, " SET " KEEP_SETTING " = '%s';\n", keep_text_of_database(a, d));
+    }
     struct database_setting setting;
     for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {
         buf_printf(out, "ALTER DATABASE ");
@@ -197,7 +204,7 @@ static void print_head(struct sql_execution *x, struct buf *out)
             catalog_find_database(x->context->catalog, bytes_str(tree->database));
         sql_print_database(d != NULL ? d : &unstored, out);
         buf_printf(out, ";\n");
-        print_settings(d, out);
+        print_settings(x->arena, d, out);
         warn_of_linked(x, tree->database);
     } else {
         buf_printf(out, TRANSFER_DATABASE_LINE);
@@ -230,6 +237,14 @@ static void export_buckets(struct exporter *e, struct buf *meta)
     struct sql_arena *a = e->x->arena;
     struct sql_list relations =
         sql_order_relations(a, ((const struct export_plan *)e->x->plan)->tables);
+    bool is_database = ((const struct export_tree *)e->x->tree)->database != NULL;
+    for (uint32_t i = 0; is_database && i < relations.count; i++) {
+        const struct table *levels[ROLLUP_LEVELS_MAX];
+        size_t count = history_levels_of(a->context->catalog, relations.items[i], levels);
+        for (size_t k = 0; k < count; k++) {
+            sql_list_add(a, &relations, (void *)(uintptr_t)levels[k]);
+        }
+    }
     for (uint32_t i = 0; i < relations.count && sql_continue(a->context); i++) {
         const struct table *t = relations.items[i];
         struct sql_list statements = {0};
@@ -291,6 +306,12 @@ static uint64_t export_tables(struct exporter *e)
                                "the materialized views of \"%s\" are left out; export the database "
                                "to keep their buckets",
                                t->name);
+        }
+        if (table_has_history(t) && (tree->is_parquet || tree->database == NULL)) {
+            sql_session_notice(
+                e->x->session, "WARNING", SQLSTATE_WARNING,
+                "the history of \"%s\" is left out; export the database as CSV to keep it",
+                t->name);
         }
         uint64_t rows = (tree->is_parquet ? export_parquet_table : export_table_rows)(e, t, dir);
         print_count(t, rows, &meta);

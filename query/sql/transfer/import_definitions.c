@@ -8,6 +8,7 @@
 #include "sql/statements/definitions.h"
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/history.h"
 
 struct meta {
     struct importer *importer;
@@ -253,6 +254,21 @@ static void list_tables(struct meta *m, const char *database, bool creates)
     }
 }
 
+/* The levels of history exist only once their tables do. */
+static void list_levels(struct meta *m)
+{
+    struct importer *im = m->importer;
+    for (uint32_t i = 0; i < m->create_tables.count; i++) {
+        const struct table *levels[ROLLUP_LEVELS_MAX];
+        const struct table *t = find_relation(
+            im, sql_create_table_names(m->arena, m->create_tables.items[i], &(struct sql_list){0}));
+        size_t count = t != NULL ? history_levels_of(m->arena->context->catalog, t, levels) : 0;
+        for (size_t k = 0; k < count; k++) {
+            add_buckets(m, im->database, sql_string(m->arena, bytes_str(levels[k]->name)));
+        }
+    }
+}
+
 static void run_before_rows(struct importer *im)
 {
     bool has_rows = !transfer_has(&im->options, TRANSFER_META_ONLY);
@@ -300,6 +316,9 @@ static void define_tables(struct meta *m)
     }
     run_before_rows(im);
     im->awaits_rows = !sql_failed(c) && sql_execution_newest_catalog(im->x, false) != NULL;
+    if (im->awaits_rows && im->scope == IMPORT_DATABASE) {
+        list_levels(m);
+    }
 }
 
 bool import_define(struct importer *im, struct bytes text)

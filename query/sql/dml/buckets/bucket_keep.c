@@ -14,6 +14,7 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
 
 const struct table *sql_next_view_of(const struct catalog *catalog, const struct table *t,
                                      size_t *place)
@@ -35,7 +36,13 @@ bool sql_has_start_offset(const struct catalog *catalog, const struct table *t)
             return true;
         }
     }
-    return false;
+    return table_has_history(t);
+}
+
+/* A purge keeps all history. The coarser levels are computed from the finest. */
+static bool is_finest_level(const struct table *view)
+{
+    return table_is_history(view) && view->declared.rollup.parent_id == 0;
 }
 
 /* now() - start_offset, as a stored time. INT64_MIN: that is no valid time. */
@@ -62,8 +69,9 @@ int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const s
     const struct rollup_definition *d = &view->declared.rollup;
     int64_t old = d->start_offset.is_set ? offset_start(x, t, &d->start_offset) : INT64_MIN;
     int64_t stored = rollup_watermark_at(view, sql_now_ms(x->context));
-    return old < stored ? rollup_round_down(&(struct bucket_scale){d->width, d->origin}, old)
-                        : stored;
+    return old < stored && !is_finest_level(view)
+               ? rollup_round_down(&(struct bucket_scale){d->width, d->origin}, old)
+               : stored;
 }
 
 static int64_t kept_end(struct sql_execution *x, const struct table *t, const struct table *view,
@@ -88,8 +96,10 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
          sql_continue(c) && (view = sql_next_view_of(c->catalog, t, &place)) != NULL;) {
         /* A view created in this transaction has stored no buckets to keep. It reflects the DELETE,
          * and the commit warns of that. */
-        if (!view->declared.rollup.start_offset.is_set ||
-            sql_transaction_has_created(x->transaction, table_relation_id(view))) {
+        bool keeps = is_finest_level(view)
+                         ? rollups_find(x->view->version->rollups, view->id) != NULL
+                         : view->declared.rollup.start_offset.is_set;
+        if (!keeps || sql_transaction_has_created(x->transaction, table_relation_id(view))) {
             continue;
         }
         int64_t end = kept_end(x, t, view, last);
@@ -99,9 +109,10 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
         (void)sql_await_buckets(x, view, end - 1);
         if (sql_transaction_keep_buckets(x->transaction, c, t, view, end - 1)) {
             sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
-                               "\"%.63s\" keeps its buckets before %s as frozen ones, because they "
-                               "are older than its start_offset",
-                               view->name, sql_view_time_text(x->arena, view, end));
+                               "\"%.63s\" keeps its buckets before %s as frozen ones, because %s",
+                               view->name, sql_view_time_text(x->arena, view, end),
+                               table_is_history(view) ? "a purge by time keeps history"
+                                                      : "they are older than its start_offset");
         }
     }
 }

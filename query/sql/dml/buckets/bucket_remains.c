@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tells the user of a DELETE that frozen buckets of its series remain, and which buckets a DELETE
- * or a TRUNCATE leaves incomplete.
+ * or a TRUNCATE leaves incomplete. It also removes the history that they select.
  *
  * The rows of those buckets are gone, so the steps of the DELETE do not show that its conditions
  * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
@@ -12,10 +12,14 @@
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/transaction/transaction_state.h"
+#include "sql/types/sql_time.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/ended/loaded_series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/rollup/history_times.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_twins.h"
@@ -31,9 +35,15 @@ struct sql_bucket_remains {
     const struct sql_query *of_tags;
     const struct sql_query *ends;
     bool has_others;
+    /* The DELETE has no bound of the time, or it selects by tags from some time on. With only an
+ * upper bound it is a purge, which keeps history. */
+    bool removes_history;
+    bool selects_series;
+    bool has_bounds;
 };
 
 struct made_rows {
+    bool is_strict; /* an error of a condition fails the statement */
     size_t count;
     const struct series *series[TESTED_ROWS_MAX]; /* NULL: the row has no tags */
     int64_t times[TESTED_ROWS_MAX];
@@ -55,6 +65,11 @@ const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_change
 {
     struct sql_bucket_remains *r = sql_new(t->binding->arena, 1, sizeof *r);
     *r = (struct sql_bucket_remains){.table = t->table, .has_others = parts->has_others};
+    r->selects_series = parts->selects_series;
+    r->has_bounds = parts->starts.count + parts->ends.count > 0;
+    r->removes_history = table_has_history(t->table) && !parts->has_others &&
+                         !parts->has_odd_times &&
+                         (!r->has_bounds || (r->selects_series && parts->starts.count > 0));
     r->starts = bind_test(t, parts->starts);
     r->of_tags = bind_test(t, parts->of_tags);
     r->ends = bind_test(t, parts->ends);
@@ -114,8 +129,9 @@ static bool test_rows(struct sql_execution *x, const struct table *t, const stru
     }
     sql_cursor_close(cursor);
     sql_arena_deinit(&a);
-    if (sql_failed(c) && (sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION) ||
-                          sqlstate_is(c->error.state, SQLSTATE_CARDINALITY_VIOLATION))) {
+    if (sql_failed(c) && !rows->is_strict &&
+        (sqlstate_is(c->error.state, SQLSTATE_CLASS_DATA_EXCEPTION) ||
+         sqlstate_is(c->error.state, SQLSTATE_CARDINALITY_VIOLATION))) {
         c->error = (struct sql_error){0};
         any = true;
         for (size_t row = 0; passed != NULL && row < rows->count; row++) {
@@ -186,7 +202,9 @@ static bool test_series(struct sql_execution *x, const struct sql_bucket_remains
 static bool holds_at(struct sql_execution *x, const struct sql_bucket_remains *r,
                      const struct sql_query *bounds, int64_t time)
 {
-    return test_rows(x, r->table, bounds, &(struct made_rows){1, {NULL}, {time}}, NULL);
+    return test_rows(
+        x, r->table, bounds,
+        &(struct made_rows){.is_strict = r->removes_history, .count = 1, .times = {time}}, NULL);
 }
 
 /* Whether the DELETE's tag conditions select a series that has buckets in 'frozen'. 'of_times',
@@ -226,6 +244,112 @@ static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains
     return frozen.from < end && selects_buckets(x, r, &frozen, r->ends);
 }
 
+/* --- removing history --- */
+
+/* Returns the first time in [low, high) at which 'bounds' gives 'wanted', or else 'high'. */
+static int64_t find_change(struct sql_execution *x, const struct sql_bucket_remains *r,
+                           const struct sql_query *bounds, bool wanted, int64_t low, int64_t high)
+{
+    while (low < high && sql_continue(x->context)) {
+        int64_t middle = low + (int64_t)(((uint64_t)high - (uint64_t)low) / 2);
+        if (holds_at(x, r, bounds, middle) == wanted) {
+            high = middle;
+        } else {
+            low = middle + 1;
+        }
+    }
+    return high;
+}
+
+/* Returns the times before 'end' that the DELETE selects. An open side has no limit. */
+static struct time_range find_times(struct sql_execution *x, const struct sql_bucket_remains *r,
+                                    int64_t end)
+{
+    if (!r->has_bounds) {
+        return (struct time_range){INT64_MIN, INT64_MAX};
+    }
+    int64_t oldest = sql_first_stored_time(r->table, -SQL_TIME_EXACT);
+    int64_t first = find_change(x, r, r->starts, true, oldest, end);
+    return (struct time_range){first == oldest ? INT64_MIN : first,
+                               find_change(x, r, r->ends, false, first, end) - 1};
+}
+
+/* Adds a step for each level, which removes its whole buckets within 'times'. Without 'keys' it
+ * concerns all series. */
+static void remove_history(struct sql_execution *x, const struct table *t, struct time_range times,
+                           struct bytes keys)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(x->context->catalog, t, levels);
+    for (size_t i = 0; i < count; i++) {
+        const struct time_range starts = history_starts_within(levels[i], times);
+        struct buf body = {0};
+        sql_put_bucket_change(&body, levels[i],
+                              (struct rollup_change){.action = ROLLUP_DELETE,
+                                                     .first = starts.first,
+                                                     .last = starts.last});
+        buf_put_bytes(&body, keys);
+        (void)sql_transaction_change_buckets(x->transaction, x->context, levels[i], &body);
+    }
+}
+
+/* Appends the keys of the series that the conditions on tags select. */
+static void find_keys(struct sql_execution *x, const struct sql_bucket_remains *r, struct buf *keys)
+{
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+    struct series_cursor *cursor = series_cursor_open(x->view, t, series_all());
+    for (bool has_more = true; has_more && sql_continue(x->context);) {
+        struct made_rows rows = {.is_strict = true};
+        struct series *copies[TESTED_ROWS_MAX];
+        bool passed[TESTED_ROWS_MAX] = {false};
+        for (const struct series *s;
+             rows.count < TESTED_ROWS_MAX && (s = series_cursor_next(cursor)) != NULL;
+             rows.count++) {
+            copies[rows.count] =
+                series_new(s->id, s->index_created, s->key, series_tags(s, x->view->index));
+            rows.series[rows.count] = copies[rows.count];
+            rows.times[rows.count] = (int64_t)rows.count;
+        }
+        (void)test_rows(x, t, r->of_tags, &rows, passed);
+        for (size_t i = 0; i < rows.count; i++) {
+            if (passed[i]) {
+                rollup_change_put_key(keys, copies[i]->key);
+            }
+            series_unref(copies[i]);
+        }
+        has_more = rows.count == TESTED_ROWS_MAX;
+    }
+    struct err e;
+    if (series_cursor_close(cursor, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
+}
+
+/* Returns whether nothing remains of the history that the DELETE selects. */
+static bool delete_history(struct sql_execution *x, const struct sql_bucket_remains *r)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(sql_view_catalog(x->view), r->table, levels);
+    int64_t end = INT64_MIN;
+    for (size_t i = 0; i < count; i++) {
+        int64_t frozen = rollup_frozen_in(x->view, levels[i]);
+        end = frozen > end ? frozen : end;
+    }
+    if (end == INT64_MIN || !holds_at(x, r, r->starts, end - 1)) {
+        return true;
+    }
+    struct time_range times = find_times(x, r, end);
+    struct buf keys = {0};
+    if (r->selects_series) {
+        find_keys(x, r, &keys);
+    }
+    if (r->selects_series ? keys.size > 0 : holds_at(x, r, r->of_tags, 0)) {
+        remove_history(x, r->table, times, buf_bytes(&keys));
+    }
+    buf_deinit(&keys);
+    return !history_is_cut(x->view->version, r->table, times);
+}
+
 /* --- buckets that are frozen only in part --- */
 
 /* A bucket of which only the first part is frozen. For example, expiry freezes a monthly bucket day
@@ -256,7 +380,8 @@ static bool find_cut(struct sql_execution *x, const struct tsdb_view *v, const s
             out->holder = level;
         }
     }
-    if (out->holder == NULL || !sql_may_see(x->context->settings, view->database, view->name)) {
+    if (out->holder == NULL || table_is_history(view) ||
+        !sql_may_see(x->context->settings, view->database, view->name)) {
         return false;
     }
     struct view_buckets buckets = sql_view_buckets(x->arena, view);
@@ -322,6 +447,7 @@ void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t
     if (sql_failed(x->context) || sql_next_view_of(catalog, t, &(size_t){0}) == NULL) {
         return;
     }
+    remove_history(x, t, (struct time_range){INT64_MIN, INT64_MAX}, (struct bytes){0});
     if (x->backend->pin(x->backend->self, false, &v, &e) != ERR_OK) {
         (void)sql_fail_with(x->context, &e);
         return;
@@ -347,6 +473,8 @@ void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_
     if (r->has_others && x->row_count == 0) {
         return;
     }
+    bool is_history_settled =
+        is_purge || (r->removes_history && !sql_failed(x->context) && delete_history(x, r));
     if (x->row_count > 0) {
         report_cuts(x, r, is_purge);
     }
@@ -354,7 +482,9 @@ void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_
     for (size_t place = 0;
          !sql_failed(x->context) &&
          (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
-        bool is_meant = is_purge && view->declared.rollup.start_offset.is_set;
+        bool is_meant = table_is_history(view)
+                            ? is_history_settled
+                            : is_purge && view->declared.rollup.start_offset.is_set;
         if (!is_meant && has_remains(x, r, view)) {
             write_losses_add(&x->transaction->losses,
                              &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {

@@ -11,7 +11,10 @@ void sql_put_bucket_change(struct buf *body, const struct table *view, struct ro
 {
     change.database = bytes_str(view->database);
     change.view = bytes_str(view->name);
-    change.view_id = view->id;
+    /* A new level of history gets its id at the commit, so these two actions go by its name. */
+    bool goes_by_name =
+        table_is_history(view) && (change.action == ROLLUP_LOAD || change.action == ROLLUP_DELETE);
+    change.view_id = goes_by_name ? 0 : view->id;
     rollup_change_put(body, &change);
 }
 
@@ -54,7 +57,9 @@ bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *v
         struct definition_step d;
         struct rollup_change change;
         if (definition_step_read(step.body, &d, NULL) == ERR_OK && d.command == COMMAND_ROLLUP &&
-            rollup_change_read(d.body, &change, NULL) == ERR_OK && change.view_id == view->id &&
+            rollup_change_read(d.body, &change, NULL) == ERR_OK &&
+            (change.view_id == view->id ||
+             (change.view_id == 0 && bytes_equal(change.view, bytes_str(view->name)))) &&
             change.action != ROLLUP_AWAIT) {
             return true;
         }

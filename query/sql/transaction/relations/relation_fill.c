@@ -93,7 +93,8 @@ void sql_relation_commit_hidden(struct sql_execution *x, struct buf *steps)
  * new views must count them first. */
 static bool begin_hidden(struct fill *f)
 {
-    struct table *hidden = sql_relation_hidden_copy(f->added, f->views.items.count > 0);
+    struct table *hidden =
+        sql_relation_hidden_copy(f->added, f->views.items.count > 0 || table_has_history(f->added));
     name_hidden(hidden, f->hidden_name);
     f->hidden_index = sql_relation_begin_hidden(f->execution, hidden, authority_of(f));
     table_unref(hidden);
@@ -278,7 +279,7 @@ const struct table *sql_relation_fill(struct sql_execution *x, const struct tabl
     struct fill f = {.execution = x,
                      .removed = removed,
                      .added = added,
-                     .views = {x, removed, added, converted, {0}},
+                     .views = {x, removed, added, converted, {0}, rows},
                      .slice_rows = trial != NULL ? trial->fill_slice_rows : 0};
     bool ok = prepare(&f) && copy_rows(&f, rows) &&
               (f.hidden_index == 0 || see_hidden_rows(x->transaction, x->context));

@@ -12,6 +12,7 @@
 #include "sql/states/view_engine.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/rollup/history_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
 
 enum { LOAD_SIZE = LIMIT_MIB };
@@ -141,7 +142,7 @@ static void add_readers(struct view_successors *s, const struct catalog *catalog
     for (size_t i = 0; i < catalog_table_count(catalog) && !sql_failed(s->x->context); i++) {
         const struct table *view = catalog_table(catalog, i);
         const struct rollup_definition *d = &view->declared.rollup;
-        if (table_is_rollup(view) && d->source_id == s->removed->id &&
+        if (table_is_rollup(view) && !table_is_history(view) && d->source_id == s->removed->id &&
             d->parent_id == (parent != NULL ? parent->old->id : 0)) {
             add_successor(s, view, parent != NULL ? parent->new : NULL);
         }
@@ -171,7 +172,7 @@ bool view_successors_need_copy(const struct view_successors *s)
             return true;
         }
     }
-    return false;
+    return history_successors_need_copy(s);
 }
 
 /* Returns the default of a new tag as text. Returns NULL if the default is null, or on error. */
@@ -223,26 +224,26 @@ static struct rollup_tag_source *tag_sources(const struct view_successors *s)
     return tags;
 }
 
-/* Commits the bucket records in 'body' to a hidden view, and empties 'body'. */
-static void load(const struct view_successors *s, const struct table *hidden, struct buf *body)
+void view_successors_load(struct sql_execution *x, const struct table *authority,
+                          const struct table *view, struct buf *body)
 {
     struct buf step = {0};
     struct buf steps = {0};
-    sql_put_bucket_change(body, hidden, (struct rollup_change){.action = ROLLUP_LOAD});
-    definition_step_put(&step, &(struct definition_step){.database = bytes_str(hidden->database),
-                                                         .table = bytes_str(s->removed->name),
+    sql_put_bucket_change(body, view, (struct rollup_change){.action = ROLLUP_LOAD});
+    definition_step_put(&step, &(struct definition_step){.database = bytes_str(view->database),
+                                                         .table = bytes_str(authority->name),
                                                          .command = COMMAND_ROLLUP,
                                                          .body = buf_bytes(body)});
     transaction_put_step(&steps, &(struct step){STEP_DEFINITION, buf_bytes(&step)});
-    sql_relation_commit_hidden(s->x, &steps);
+    sql_relation_commit_hidden(x, &steps);
     buf_deinit(&steps);
     buf_deinit(&step);
     buf_reset(body);
 }
 
-static void copy_buckets(const struct view_successors *s, const struct table *view,
+void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
                          const struct table *hidden, const struct rollup_tag_source *tags,
-                         struct rewrite_pace *pace)
+                         struct rewrite_pace *pace, struct history_converter *converter)
 {
     struct sql_context *c = s->x->context;
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
@@ -253,7 +254,8 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
     for (bool done = false; !done && sql_continue(c);) {
         struct bytes record = {0};
         struct err e;
-        if (rollup_copy_next(copy, &record, &done, &e) != ERR_OK) {
+        if (rollup_copy_next(copy, &record, &done, &e) != ERR_OK ||
+            (converter != NULL && history_convert_record(converter, &record, &e) != ERR_OK)) {
             sql_fail_with(c, &e);
             break;
         }
@@ -262,7 +264,7 @@ static void copy_buckets(const struct view_successors *s, const struct table *vi
             count++;
         }
         if (body.size >= LOAD_SIZE || (count > 0 && (done || count == pace->slice_series))) {
-            load(s, hidden, &body);
+            view_successors_load(s->x, s->removed, hidden, &body);
             rewrite_pace_wait(pace, s->x);
             count = 0;
         }
@@ -290,9 +292,12 @@ bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace)
         }
         item->hidden_index = sql_relation_begin_hidden(x, hidden, s->removed);
         if (item->hidden_index != 0) {
-            copy_buckets(s, view, hidden, tags, pace);
+            view_successors_copy_buckets(s, view, hidden, tags, pace, NULL);
         }
         table_unref(hidden);
+    }
+    if (!sql_failed(x->context) && history_successors_need_copy(s)) {
+        history_successors_copy(s, tags, pace);
     }
     return !sql_failed(x->context);
 }

@@ -22,15 +22,33 @@ struct view_successors {
     const struct table *added;
     struct sql_list converted; /* the names of the fields whose values change */
     struct sql_list items;     /* struct successor; a stacked view follows the view that it reads */
+    const struct sql_select *rows; /* the query that fills the new table */
 };
 
 /* Locks the materialized views and closes them to other sessions. The caller has set the first four
- * fields and finished 'added'. Fails with SQLSTATE 2BP01 if a view could not read the new table. */
+ * fields and 'rows', and has
+ * finished 'added'. Fails with SQLSTATE 2BP01 if a view could not read the new table. */
 bool view_successors_begin(struct view_successors *s);
 /* These test for and copy frozen buckets, using the execution's read view, from which the rows were
  * copied. Before the copy, all rows must be in the hidden table. */
 bool view_successors_need_copy(const struct view_successors *s);
 bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace);
 bool view_successors_exchange(struct view_successors *s);
+
+/* Commits the bucket records in 'body' apart from the transaction, and empties 'body'. */
+void view_successors_load(struct sql_execution *x, const struct table *authority,
+                          const struct table *view, struct buf *body);
+
+/* --- for history_successors.c. The catalog exchanges the levels of history by itself. --- */
+
+struct history_converter;
+struct rollup_tag_source;
+
+/* 'converter' may be NULL. */
+void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
+                                  const struct table *hidden, const struct rollup_tag_source *tags,
+                                  struct rewrite_pace *pace, struct history_converter *converter);
+bool history_successors_need_copy(const struct view_successors *s);
+void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags, struct rewrite_pace *pace);
 
 #endif

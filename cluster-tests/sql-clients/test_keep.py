@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A database under KEEP gives the aggregates of a copy that never expires."""
+
+import pathlib
+import signal
+import tempfile
+
+import fixture
+from harness import SqlCluster, web
+
+DAY = 1704067200  # 2024-01-01, in seconds
+KEEP = "KEEP ROWS FOR 30d, 1h FOR 60d, 1d FOREVER"
+TOTALS = """SELECT time_bucket('1 day', time), room, floor, count(*), sum(heat), min(heat),
+        max(n), first(state, time), last(state, time), bool_or(ok)
+    FROM air GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
+    SELECT sum(flow) FROM water WHERE time > '-infinity'"""
+STAGES = ("air,room=a heat={i}.5", 'air,room=a,floor=1 heat=2,state="s{i}",n={i}i',
+          "water flow={i}", "air,room=a ok=true", 'air,room=ERASEDROOM state="x",n=1i')
+
+
+def write(cluster, node, database, stage):
+    lines = "".join(f"{stage.format(i=i)} {DAY + i * 1000}\n" for i in range(200))
+    web.post(cluster.https[node], f"/write?db={database}&precision=s", lines.encode()).check()
+
+
+def expire(cluster, node, database):
+    for table in "air", "water":
+        cluster.psql(f"ALTER TABLE {table} SET (retention_start = '2000-01-01')", node, database)
+    cluster.psql('REFRESH MATERIALIZED VIEW "air@1h"; CHECKPOINT', node, database)
+    cluster.wait("the expiry", lambda: "0|0" == cluster.psql(
+        "SELECT (SELECT count(*) FROM air), count(*) FROM water", node, database))
+
+
+class Keep(fixture.ClientTest):
+    def new_database(self):
+        name = f"d{next(self.numbers)}"
+        self.query(f"CREATE DATABASE {name}")
+        return name
+
+    def test_later_tables_tags_and_fields_survive_a_failover_and_can_be_erased(self):
+        nodes = self.enterContext(SqlCluster(self.cluster.programs, 3))
+        followers = nodes.followers()
+        node, leader = followers[0], 3 - sum(followers)
+        nodes.psql(f"CREATE DATABASE kept; CREATE DATABASE whole; ALTER DATABASE kept {KEEP}", node)
+        for number, stage in enumerate(STAGES):
+            for database in "whole", "kept":
+                write(nodes, node, database, stage)
+            if number == 1:
+                nodes.stop(leader, signal.SIGKILL)
+                nodes.start(leader)
+                nodes.wait("a healthy cluster", nodes.healthy)
+        expire(nodes, node, "kept")
+        for reader in range(3):
+            self.assertEqual(nodes.psql(TOTALS, reader, "kept"), nodes.psql(TOTALS, node, "whole"))
+        for database in "whole", "kept":
+            nodes.psql("DELETE FROM air WHERE room = 'ERASEDROOM'", node, database)
+        nodes.psql("VACUUM (ERASE) air", node, "kept")
+        self.assertEqual(nodes.psql(TOTALS, node, "kept"), nodes.psql(TOTALS, node, "whole"))
+        exported = nodes.psql("""SELECT encode(export_buckets('"air@1d"'), 'escape')""",
+                              node, "kept")
+        self.assertIn("s199", exported)
+        self.assertNotIn("ERASEDROOM", exported)
+
+    def test_an_export_and_dumps_carry_the_policy_and_the_history(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.query(f"ALTER DATABASE {self.database} {KEEP}")
+        for stage in STAGES:
+            write(self.cluster, self.node, self.database, stage)
+        # The measures of heat now come last, unlike in a new table.
+        self.query(f"ALTER TABLE air {KEEP} EXCEPT (heat); ALTER TABLE air {KEEP}")
+        totals = self.query(TOTALS)
+        expire(self.cluster, self.node, self.database)
+        copies = [f"d{next(self.numbers)}"]
+        self.cluster.run("export", self.database, str(folder / "export"))
+        self.cluster.run("import", str(folder / "export"), "--database", copies[0])
+        self.assertIn(KEEP, self.query(f"SHOW CREATE DATABASE {copies[0]}"))
+        self.assertIn("default_keep", self.run_program("pg_dump", "-Cs", self.dsn).stdout)
+        for options, more in (([], ["-1"]), (["-tair", '-t"air@"*', "-twater*"], [])):
+            copies.append(self.new_database())
+            self.run_program("psql", "-XAtq", "-vON_ERROR_STOP=1", *more, "-f-",
+                             self.cluster.dsn(self.node, copies[-1]),
+                             stdin=self.run_program("pg_dump", *options, self.dsn).stdout)
+        definitions = "SHOW CREATE TABLE air; SHOW CREATE TABLE water"
+        for copy in self.database, *copies:
+            self.assertEqual(self.cluster.psql(TOTALS, self.node, copy), totals)
+            self.assertEqual(self.cluster.psql(definitions, self.node, copy),
+                             self.query(definitions))
+
+
+if __name__ == "__main__":
+    fixture.main()

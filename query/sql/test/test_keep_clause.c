@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/test/views_fixture.h"
+
+TEST(keep_clause, an_unfit_policy_is_refused_with_its_reason)
+{
+    static const char *const cases[][2] = {
+        {"ALTER TABLE m KEEP ROWS FOR 6M, 1h FOREVER", "mon for months"},
+        {"ALTER TABLE m KEEP ROWS FOR 0d, 1h FOREVER", "FOREVER"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d", "needs a level"},
+        {"ALTER TABLE m KEEP ROWS FOR 9d, 1h FOR 8d", "at least as long"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d, 1h FOR 8d, 90m FOREVER", "multiple"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d, 1d FOREVER", "omits the level 1h"},
+        {"ALTER DATABASE d KEEP ROWS FOR 1d, 1d FOREVER", "omits the level 1h"},
+        {"ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER EXCEPT (s)", "one table"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d, 1h FOREVER EXCEPT (host)", "the tags"},
+        {"CREATE TABLE o (n int); ALTER TABLE o KEEP ROWS FOR 1d, 1h FOREVER", "time-series"},
+        {"TABLE \"m@1h\"", "through its table"},
+        {"DELETE FROM \"m@1h\"", "through its table"},
+        {"DROP MATERIALIZED VIEW \"m@1h\"", "follows its table"},
+        {"ALTER MATERIALIZED VIEW \"m@1h\" RENAME TO x", "follows its table"},
+    };
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 5);
+    PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 30d, 1h FOR 5y");
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        test_context("%s", cases[i][0]);
+        EXPECT_CONTAINS(session_run(c, cases[i][0]), "ERROR");
+        EXPECT_CONTAINS(c->message, cases[i][1]);
+    }
+    session_fixture_close(&f);
+}
+
+TEST(keep_clause, it_needs_cluster_version_5)
+{
+    static const char *const texts[] = {"ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER",
+                                        "ALTER TABLE m KEEP ROWS FOR 1d, 1h FOREVER",
+                                        (REPLACING_TABLE " WITH (keep = off)")};
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 4);
+    for (size_t i = 0; i < SQL_COUNT(texts); i++) {
+        EXPECT_CONTAINS(session_run(c, texts[i]), "ERROR");
+        EXPECT_CONTAINS(c->message, "cluster version 5");
+    }
+    session_fixture_close(&f);
+}
+
+TEST(keep_clause, a_database_covers_later_tables_without_their_own_policy)
+{
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 5);
+    PREPARE(c, "ALTER TABLE m DROP HISTORY");
+    PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 30d, 1h FOR 5y");
+    PREPARE(c, "BEGIN; CREATE TABLE h (ts timestamptz, k text, v int); SELECT "
+               "create_hypertable('h', 'ts'); CREATE INDEX ON h (k, ts); " REPLACING_TABLE
+               "; TRUNCATE r; ALTER TABLE r RENAME TO s; COMMIT");
+    EXPECT_RUN(c, "SELECT relname FROM pg_stat_materialized_views", "h@1h\ns@1h");
+    EXPECT_RUN(c, "SELECT relname FROM pg_class WHERE relname LIKE '%@%'", "");
+    EXPECT(stored_table(&f, "h")->retention_ms == stored_table(&f, "s")->retention_ms);
+    PREPARE(c, "DROP TABLE h");
+    PREPARE(c, "ALTER DATABASE d DROP HISTORY");
+    EXPECT_RUN(c, "SELECT relname FROM pg_stat_materialized_views", "");
+    session_fixture_close(&f);
+}

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Maps the measures of one bucket layout to those of another, and converts their numbers. */
+#include "tsdb/rollup/history_convert.h"
+
+#include <float.h>
+#include <math.h>
+
+#include "base/check.h"
+#include "base/mem.h"
+#include "tsdb/codec/column_loops.h"
+#include "tsdb/rollup/rollup_export.h"
+
+#define WORD_RANGE 18446744073709551616.0L
+
+struct mapping {
+    size_t word; /* the first word in an old bucket; 0: there is none */
+    enum value_type type;
+    int32_t exponent;
+};
+
+struct history_converter {
+    const struct rollup_definition *from;
+    const struct rollup_definition *to;
+    const struct table *table;
+    struct mapping *mappings; /* for each measure of 'to' */
+    struct buf record;
+    struct rollup_run run;
+    uint64_t words[ROLLUP_WORDS_MAX];
+    struct bytes strings[ROLLUP_WORDS_MAX]; /* of the old bucket, by the first word of a measure */
+};
+
+static struct mapping map_measure(const struct rollup_definition *from,
+                                  const struct rollup_measure *wanted, struct history_origin origin)
+{
+    size_t word = 1;
+    for (size_t i = 0; origin.exists && i < from->measure_count; i++) {
+        const struct rollup_measure *m = &from->measures[i];
+        if (m->column_id == origin.column_id && m->function == wanted->function) {
+            CHECK(value_is_long(m->type) == value_is_long(wanted->type));
+            return (struct mapping){word, m->type, origin.exponent};
+        }
+        word += rollup_measure_word_count(m);
+    }
+    return (struct mapping){0};
+}
+
+struct history_converter *history_converter_open(const struct rollup_definition *from,
+                                                 const struct rollup_definition *to,
+                                                 const struct table *table,
+                                                 const struct history_origin *origins)
+{
+    CHECK(!rollup_has_states(from));
+    CHECK(to->history.is_level);
+    struct history_converter *c = mem_zalloc(sizeof *c);
+    c->from = from;
+    c->to = to;
+    c->table = table;
+    c->mappings = mem_array(to->measure_count, sizeof *c->mappings);
+    for (size_t i = 0; i < to->measure_count; i++) {
+        const struct rollup_measure *m = &to->measures[i];
+        c->mappings[i] =
+            map_measure(from, m,
+                        origins != NULL ? origins[table_place_of_id(table, m->column_id)]
+                                        : (struct history_origin){true, m->column_id, 0});
+    }
+    return c;
+}
+
+void history_converter_close(struct history_converter *c)
+{
+    if (c != NULL) {
+        mem_free(c->mappings);
+        buf_deinit(&c->record);
+        mem_free(c);
+    }
+}
+
+bool history_converter_has(const struct history_converter *c, size_t measure)
+{
+    CHECK(measure < c->to->measure_count);
+    return c->mappings[measure].word != 0;
+}
+
+/* --- numbers. A long double holds every integer of 64 bits. --- */
+
+static void negate(uint64_t halves[2])
+{
+    halves[0] = 0 - halves[0];
+    halves[1] = ~halves[1] + (halves[0] == 0 ? 1 : 0);
+}
+
+static long double read_number(enum value_type type, bool is_sum, const uint64_t *words)
+{
+    if (value_is_real(type)) {
+        return (long double)decimal_value(is_sum ? DECIMAL_DOUBLE : decimal_kind_of(type),
+                                          words[0]);
+    }
+    if (!is_sum) {
+        return value_is_unsigned(type) ? (long double)words[0] : (long double)(int64_t)words[0];
+    }
+    uint64_t halves[2] = {words[0], words[1]};
+    bool is_negative = (int64_t)words[1] < 0;
+    if (is_negative) {
+        negate(halves);
+    }
+    long double size = ((long double)halves[1] * WORD_RANGE) + (long double)halves[0];
+    return is_negative ? -size : size;
+}
+
+static bool put_real(enum value_type type, long double v, uint64_t *word)
+{
+    if (isfinite(v) &&
+        fabsl(v) > (type == VALUE_FLOAT ? (long double)FLT_MAX : (long double)DBL_MAX)) {
+        return false;
+    }
+    if (type == VALUE_FLOAT) {
+        uint32_t bits = 0;
+        memcpy(&bits, &(float){(float)v}, sizeof bits);
+        *word = bits;
+    } else {
+        memcpy(word, &(double){(double)v}, sizeof *word);
+    }
+    return true;
+}
+
+static bool put_number(enum value_type type, bool is_sum, long double v, uint64_t *words)
+{
+    if (value_is_real(type)) {
+        return put_real(is_sum ? VALUE_DOUBLE : type, v, words);
+    }
+    v = rintl(v);
+    if (!isfinite(v) || fabsl(v) >= WORD_RANGE * (is_sum ? WORD_RANGE / 2 : 1)) {
+        return false;
+    }
+    uint64_t halves[2] = {(uint64_t)fmodl(fabsl(v), WORD_RANGE), (uint64_t)(fabsl(v) / WORD_RANGE)};
+    if (v < 0) {
+        negate(halves);
+    }
+    memcpy(words, halves, (is_sum ? 2 : 1) * sizeof *words);
+    bool reads_negative = !value_is_unsigned(type) && (int64_t)words[0] < 0;
+    return is_sum || (reads_negative == (v < 0) && value_word_is_valid(type, words[0]));
+}
+
+static bool convert_number(const struct mapping *from, const struct rollup_measure *m,
+                           uint64_t *words)
+{
+    bool is_sum = m->function == MEASURE_SUM;
+    if (from->exponent == 0 && (from->type == m->type ||
+                                (is_sum && value_is_real(from->type) == value_is_real(m->type)))) {
+        return true;
+    }
+    long double v = read_number(from->type, is_sum, words);
+    if (is_sum) {
+        words[1] = 0;
+    }
+    v = from->exponent < 0 ? v / powl(10, -from->exponent) : v * powl(10, from->exponent);
+    return put_number(m->type, is_sum, v, words);
+}
+
+/* --- buckets and records --- */
+
+enum err_code history_convert_words(const struct history_converter *c, const uint64_t *words,
+                                    uint64_t *out, struct err *e)
+{
+    *out++ = words[0];
+    for (size_t i = 0; i < c->to->measure_count; i++) {
+        const struct rollup_measure *m = &c->to->measures[i];
+        const struct mapping *from = &c->mappings[i];
+        size_t count = rollup_measure_word_count(m);
+        /* A level has no FIRST or LAST that is a null. */
+        bool has_value = from->word != 0 && (rollup_measure_is_end(m) ? words[from->word] == 1
+                                                                      : words[from->word] > 0);
+        for (size_t k = 0; k < count; k++) {
+            out[k] = has_value ? words[from->word + k] : 0;
+        }
+        if (has_value && !value_is_long(m->type) && !convert_number(from, m, out + 1)) {
+            return err_set(
+                e, ERR_RANGE,
+                "the history of column \"%.63s\" has a value that its new type cannot hold: choose "
+                "a wider type, or leave the column out with KEEP ... EXCEPT",
+                c->table->columns[table_place_of_id(c->table, m->column_id)].name);
+        }
+        out += count;
+    }
+    return ERR_OK;
+}
+
+static void put_strings(struct history_converter *c)
+{
+    struct cursor in = cursor_of(c->run.states);
+    size_t word = 1;
+    for (size_t i = 0; i < c->from->measure_count; i++) {
+        if (rollup_measure_has_string(&c->from->measures[i])) {
+            c->strings[word] = cursor_take(&in, c->run.words[word + 1]);
+        }
+        word += rollup_measure_word_count(&c->from->measures[i]);
+    }
+    for (size_t i = 0; i < c->to->measure_count; i++) {
+        if (rollup_measure_has_string(&c->to->measures[i])) {
+            buf_put_bytes(&c->record, c->strings[c->mappings[i].word]);
+        }
+    }
+}
+
+static void put_head(struct history_converter *c, struct cursor *in)
+{
+    (void)cursor_u8(in);
+    (void)cursor_u64(in);
+    rollup_record_begin(&c->record, c->to, (int64_t)cursor_u64(in));
+    uint64_t tag_count = cursor_varint(in);
+    buf_put_varint(&c->record, tag_count);
+    for (uint64_t i = 0; i < 2 * tag_count; i++) {
+        buf_put_blob(&c->record, cursor_blob(in));
+    }
+    CHECK(!in->bad);
+}
+
+enum err_code history_convert_record(struct history_converter *c, struct bytes *record,
+                                     struct err *e)
+{
+    if (record->size == 0) {
+        return ERR_OK;
+    }
+    struct cursor in = cursor_of(*record);
+    buf_reset(&c->record);
+    put_head(c, &in);
+    rollup_run_begin(&c->run, c->from, cursor_take(&in, in.size));
+    size_t word_count = rollup_word_count(c->to);
+    int64_t before = INT64_MIN;
+    while (rollup_run_next(&c->run)) {
+        bool has_rows = c->run.words[0] != 0;
+        if (has_rows && history_convert_words(c, c->run.words, c->words, e) != ERR_OK) {
+            return ERR_RANGE;
+        }
+        rollup_run_put(&c->record, &before, c->run.start, has_rows ? c->words : NULL, word_count);
+        if (has_rows) {
+            put_strings(c);
+        }
+    }
+    CHECK(!c->run.in.bad);
+    *record = buf_bytes(&c->record);
+    return ERR_OK;
+}
