@@ -22,23 +22,17 @@ struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int
 
 bool rollup_is_source(const struct version *v, uint64_t table_id)
 {
-    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
-        if (v->rollups->items[i]->source_id == table_id) {
-            return true;
-        }
-    }
-    return false;
+    return rollups_next_of(v->rollups, table_id, &(size_t){0}) != NULL;
 }
 
 static void add_marks(struct tsdb *db, uint64_t table_id, const struct rollup_mark *marks,
                       size_t count)
 {
     struct version v = versions_copy(&db->versions);
-    for (size_t i = 0; i < rollups_count(v.rollups); i++) {
-        const struct rollup_state *s = v.rollups->items[i];
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(v.rollups, table_id, &at)) != NULL;) {
         uint64_t id = s->id;
-        bool is_marked = s->source_id == table_id &&
-                         (s->parent_id == 0 || !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_LEVELS));
+        bool is_marked = s->parent_id == 0 || !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_LEVELS);
         for (size_t k = 0; is_marked && k < count; k++) {
             rollups_mark(&v.rollups, id, marks[k]);
         }
@@ -121,14 +115,12 @@ static bool begin_late(struct late_rows *l, const struct rollups *all, uint64_t 
     l->scale.width = 0;
     l->count = 0;
     l->recent = 0;
-    for (size_t i = 0; i < rollups_count(all); i++) {
-        const struct rollup_state *s = all->items[i];
-        if (s->source_id == table_id) {
-            l->first = s->frozen < l->first ? s->frozen : l->first;
-            l->end = s->watermark > l->end ? s->watermark : l->end;
-            if (l->scale.width == 0 || s->scale.width < l->scale.width) {
-                l->scale = s->scale;
-            }
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(all, table_id, &at)) != NULL;) {
+        l->first = s->frozen < l->first ? s->frozen : l->first;
+        l->end = s->watermark > l->end ? s->watermark : l->end;
+        if (l->scale.width == 0 || s->scale.width < l->scale.width) {
+            l->scale = s->scale;
         }
     }
     return l->scale.width > 0;
@@ -248,9 +240,9 @@ void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int
     const struct version *v = db->versions.current;
     uint64_t now_ms = tsdb_commit_time_us(db) / 1000;
     struct write_losses most = {0};
-    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
-        const struct rollup_state *s = v->rollups->items[i];
-        int64_t first = s->source_id == w->table->id ? w->table->time_floor : INT64_MAX;
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(v->rollups, w->table->id, &at)) != NULL;) {
+        int64_t first = w->table->time_floor;
         first = cutoff > first ? cutoff : first;
         if (first >= s->frozen) {
             continue;
@@ -358,8 +350,11 @@ static int64_t floor_at(const void *expiry, const struct table *t)
     const struct expiry *x = expiry;
     int64_t due = table_floor_at(t, x->now_ms);
     int64_t floor = due;
-    for (size_t i = 0; due > t->time_floor && i < rollups_count(x->rollups); i++) {
-        const struct rollup_state *s = x->rollups->items[i];
+    const struct rollup_state *own = rollups_find(x->rollups, t->id);
+    uint64_t source_id = own != NULL ? own->source_id : t->id;
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0;
+         due > t->time_floor && (s = rollups_next_of(x->rollups, source_id, &at)) != NULL;) {
         int64_t allowed = rollup_input_id(s) == t->id ? floor_for(x, s, due) : due;
         floor = allowed < floor ? allowed : floor;
     }

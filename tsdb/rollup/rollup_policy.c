@@ -67,11 +67,11 @@ void rollup_count_followed_rows(const struct tsdb *db, const struct write_batch 
                                 struct write_losses *losses)
 {
     const struct rollups *all = db->versions.current->rollups;
-    for (size_t i = 0; i < rollups_count(all); i++) {
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(all, w->table->id, &at)) != NULL;) {
         struct time_range followed;
-        if (find_followed(db, all->items[i], w->table->id, &followed) &&
-            has_row_within(w, followed, cutoff)) {
-            add_loss(losses, WRITE_LOSS_FOLLOWED, all->items[i]->id);
+        if (find_followed(db, s, w->table->id, &followed) && has_row_within(w, followed, cutoff)) {
+            add_loss(losses, WRITE_LOSS_FOLLOWED, s->id);
         }
     }
 }

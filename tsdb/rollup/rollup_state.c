@@ -37,6 +37,7 @@ void rollups_unref(struct rollups *r)
         unref_state(r->items[i]);
     }
     mem_free(r->items);
+    mem_free(r->links);
     mem_free(r);
 }
 
@@ -61,6 +62,43 @@ const struct rollup_state *rollups_find(const struct rollups *r, uint64_t id)
     return place != NULL ? *place : NULL;
 }
 
+const struct rollup_state *rollups_next_of(const struct rollups *r, uint64_t source_id, size_t *at)
+{
+    for (size_t high = *at == 0 ? rollups_count(r) : 0; *at < high;) {
+        size_t middle = *at + ((high - *at) / 2);
+        if (r->links[middle].source_id < source_id) {
+            *at = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return *at < rollups_count(r) && r->links[*at].source_id == source_id
+               ? r->items[r->links[(*at)++].position]
+               : NULL;
+}
+
+static int compare_links(const void *a, const void *b)
+{
+    const struct rollup_link *x = a;
+    const struct rollup_link *y = b;
+    if (x->source_id != y->source_id) {
+        return x->source_id < y->source_id ? -1 : 1;
+    }
+    return (x->position > y->position) - (x->position < y->position);
+}
+
+static void link_sources(struct rollups *r)
+{
+    bool is_sorted = true;
+    for (size_t i = 0; i < r->count; i++) {
+        r->links[i] = (struct rollup_link){r->items[i]->source_id, i};
+        is_sorted = is_sorted && (i == 0 || r->links[i - 1].source_id <= r->links[i].source_id);
+    }
+    if (!is_sorted) {
+        qsort(r->links, r->count, sizeof *r->links, compare_links);
+    }
+}
+
 /* --- changing --- */
 
 static struct rollups *new_set(size_t capacity, uint64_t time_ms)
@@ -68,6 +106,7 @@ static struct rollups *new_set(size_t capacity, uint64_t time_ms)
     struct rollups *r = mem_zalloc(sizeof *r);
     r->references = 1;
     r->time_ms = time_ms;
+    r->links = mem_array(capacity + 1, sizeof *r->links);
     r->items = mem_array(capacity + 1, sizeof(struct rollup_state *));
     return r;
 }
@@ -83,6 +122,7 @@ static void own_set(struct rollups **r)
     struct rollups *shared = *r;
     if (shared->references > 1) {
         *r = new_set(shared->count, shared->time_ms);
+        memcpy((*r)->links, shared->links, shared->count * sizeof *shared->links);
         for (size_t i = 0; i < shared->count; i++) {
             share(*r, shared->items[i]);
         }
@@ -111,6 +151,7 @@ static struct rollup_state *copy_state(const struct rollup_state *s)
 struct rollups *rollups_copy(const struct rollups *r)
 {
     struct rollups *copy = new_set(r->count, r->time_ms);
+    memcpy(copy->links, r->links, r->count * sizeof *r->links);
     for (; copy->count < r->count; copy->count++) {
         copy->items[copy->count] = copy_state(r->items[copy->count]);
     }
@@ -180,6 +221,7 @@ void rollups_follow(struct rollups **r, const struct catalog *c)
     }
     if (count > 0) {
         qsort((*r)->items, count, sizeof(struct rollup_state *), compare_ids);
+        link_sources(*r);
     }
     rollups_unref(before);
 }

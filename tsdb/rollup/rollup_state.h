@@ -32,12 +32,18 @@ struct rollup_state {
     struct rollup_marks marks;
 };
 
+struct rollup_link {
+    uint64_t source_id;
+    size_t position; /* of the view among the items */
+};
+
 /* The states of all materialized views. NULL is an empty set. */
 struct rollups {
     unsigned references;
     uint64_t time_ms; /* the voters' time as last recorded in the log; 0: none yet */
     size_t count;
     struct rollup_state **items; /* one reference each */
+    struct rollup_link *links;   /* one for each item, sorted by source and id */
 };
 
 struct rollups *rollups_ref(struct rollups *r);
@@ -51,6 +57,10 @@ static inline size_t rollups_count(const struct rollups *r)
 }
 
 const struct rollup_state *rollups_find(const struct rollups *r, uint64_t id); /* NULL: none */
+
+/* Steps through the views of one table by ascending id, from *at = 0. NULL: the end. Under KEEP every
+ * table has views, so code that runs for each write or each table must not visit them all. */
+const struct rollup_state *rollups_next_of(const struct rollups *r, uint64_t source_id, size_t *at);
 
 /* Returns a writable state of view 'id'. If *r is shared, it is first replaced by a copy. State
  * pointers obtained earlier may then refer to the old set. */
