@@ -29,6 +29,7 @@ ROW_COUNTS = {"readings": 1100}  # more than one batch
 SUMMARIES = {
     "uddsketch": "percentile_agg(x)", "hyperloglog": "hyperloglog(16, x)",
     "statssummary1d": "stats_agg(x)", "statssummary2d": "stats_agg(x, -x)",
+    "gaugesummary": "gauge_agg(ts, x)", "stateagg": "state_agg(ts, x::text)",
     "candlestick": "candlestick_agg(ts, x, x)", "timeweightsummary": "time_weight('locf', ts, x)"}
 FAMILIES = {name: family for family, names in {
     "int": "int2 int4 int8 int smallint integer bigint oid",

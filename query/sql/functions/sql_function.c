@@ -43,6 +43,7 @@ static const struct sql_function_set *const sets[] = {
     &sql_sketch_functions,
     &sql_hyperloglog_functions,
     &sql_candlestick_functions,
+    &sql_state_agg_functions,
     &sql_session_functions,
     &sql_object_functions, &sql_definition_functions,
     &sql_privilege_functions,

@@ -94,7 +94,12 @@ static bool is_always(struct signature s)
  * session's zone. */
 static bool takes_no_interval(struct signature s)
 {
-    return s.count < 3 || s.types[2] != SQL_INTERVAL;
+    for (size_t i = 0; i < s.count; i++) {
+        if (s.types[i] == SQL_INTERVAL) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static const struct {
@@ -120,7 +125,8 @@ static const struct {
     {&sql_field_functions, extracts_without_zone},
     {&sql_bucket_functions, truncates_without_zone},
     {&sql_clock_functions, reads_no_clock_or_zone},
-    {&sql_counter_functions, is_always},
+    {&sql_counter_functions, takes_no_interval},
+    {&sql_state_agg_functions, takes_no_interval},
     {&sql_time_weight_functions, takes_no_interval},
     {&sql_stats_functions, is_always},
     {&sql_sketch_functions, is_always},

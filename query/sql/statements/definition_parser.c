@@ -6,6 +6,7 @@
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_procedure.h"
 #include "sql/core/sql_hints.h"
+#include "sql/functions/summaries/sql_summary.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
 
@@ -108,8 +109,8 @@ bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
                            "\"%s\" cannot keep %d digits of a second: its table keeps %u",
                            field->name, field->written.modifier, precision);
     }
-    bool is_summary = sql_type_is_summary(type >= SQL_ARRAY ? sql_type_element(type) : type);
-    uint32_t needed = is_summary ? CLUSTER_VERSION_4 : CLUSTER_VERSION_3;
+    uint32_t needed =
+        sql_summary_version(type) != 0 ? sql_summary_version(type) : CLUSTER_VERSION_3;
     if (out->is_declared && catalog_cluster_version(c->catalog) < needed) {
         struct err e;
         (void)cluster_version_refuse(&e, ERR_INVALID, needed, "this type");

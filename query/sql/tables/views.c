@@ -6,6 +6,7 @@
  * read all of it, can give a view its query. */
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/functions/summaries/sql_summary.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
@@ -118,11 +119,10 @@ static void add_column(struct table_draft *d, struct sql_column column)
     if (sql_type_info(column.type)->category == 'P') {
         sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
                  column.name, sql_type_name(column.type));
-    } else if (sql_type_is_summary(column.type >= SQL_ARRAY ? sql_type_element(column.type)
-                                                            : column.type) &&
-               catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
+    } else if (catalog_cluster_version(c->catalog) < sql_summary_version(column.type)) {
         struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, CLUSTER_VERSION_4, "this type");
+        (void)cluster_version_refuse(&e, ERR_INVALID, sql_summary_version(column.type),
+                                     "this type");
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s", column.name, e.text);
     } else if (find_column(d->table, column.name, &index)) {
         sql_fail(c, SQLSTATE_DUPLICATE_COLUMN, "column \"%s\" specified more than once",

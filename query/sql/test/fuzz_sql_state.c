@@ -58,8 +58,9 @@ static void access_with(const struct sql_function *function, struct bytes encode
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct sql_function_set *const summaries[] = {
-        &sql_time_weight_functions, &sql_stats_functions, &sql_sketch_functions,
-        &sql_hyperloglog_functions, &sql_candlestick_functions};
+        &sql_time_weight_functions, &sql_stats_functions,       &sql_sketch_functions,
+        &sql_hyperloglog_functions, &sql_candlestick_functions, &sql_counter_functions,
+        &sql_state_agg_functions};
     enum sql_type element = size > 1 ? (enum sql_type)(data[0] % SQL_ARRAY_END) : SQL_NONE;
     if (element % SQL_ARRAY < SQL_BOOL || element % SQL_ARRAY >= SQL_TYPE_END) {
         return 0;

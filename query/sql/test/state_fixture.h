@@ -65,6 +65,7 @@ static inline struct sql_datum state_run(struct state_fixture *f, const struct s
     const struct sql_aggregate *methods = of->function->aggregate;
     union sql_value args[SQL_SIGNATURE_SIZE] = {{0}};
     uint8_t nulls[SQL_SIGNATURE_SIZE] = {0};
+    struct sql_datum fields[SQL_SIGNATURE_SIZE]; /* of the first row of a set */
     struct sql_call call = {.context = &f->context,
                             .function = of->function,
                             .arena = &f->arena,
@@ -72,6 +73,7 @@ static inline struct sql_datum state_run(struct state_fixture *f, const struct s
                             .types = of->types,
                             .args = args,
                             .nulls = nulls,
+                            .row = fields,
                             .result_type = of->result};
     void *state = methods != NULL ? sql_new(&f->arena, 1, methods->state_size) : NULL;
     for (size_t row = 0; row < count && !sql_failed(&f->context); row++) {

@@ -243,8 +243,9 @@ TEST(sql_state, each_aggregate_says_how_it_merges)
         char word[SQL_LIMIT_NAME_SIZE + 3];
         (void)snprintf(word, sizeof word, " %s ", f->name);
         struct sql_state_call call = state_call_of(f, SQL_TEXT);
-        bool is_ordered =
-            f->result == SQL_TIME_WEIGHT || f->result == SQL_JSONB || strcmp(f->name, "twa") == 0;
+        bool is_ordered = f->result == SQL_TIME_WEIGHT || f->result == SQL_JSONB ||
+                          f->result == SQL_GAUGE || f->result == SQL_STATE_AGG ||
+                          strcmp(f->name, "twa") == 0;
         enum sql_merging want = is_ordered ? SQL_MERGES_DISJOINT_TIMES : SQL_MERGES_ALWAYS;
         bool has_none = (f->flags & SQL_ORDERED_SET) != 0 || strstr(never, word) != NULL;
         test_context("%s", f->name);

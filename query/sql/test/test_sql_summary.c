@@ -136,3 +136,92 @@ TEST(sql_summary, tables_and_views_hold_summaries)
     EXPECT_RUN(c, "CREATE TABLE t (p uddsketch[])", "ERROR 0A000");
     session_fixture_close(&f);
 }
+
+#define BUCKETS(aggregate, rows)                                                                   \
+    "FROM (SELECT time_bucket('10 s', to_timestamp(t)) b, " aggregate                              \
+    "(to_timestamp(t), v) s FROM (VALUES " rows                                                    \
+    ") r (t, v) GROUP BY 1) q WINDOW w AS (ORDER BY b)"
+#define INTERPOLATED                                                                               \
+    "SELECT interpolated_delta(s, b, '10 s', lag(s) OVER w, lead(s) OVER w), "                     \
+    "interpolated_rate(s, b, '10 s', lag(s) OVER w, lead(s) OVER w), interpolated_rate(s, b, '10 " \
+    "s') "
+#define READINGS "(0, 0), (5, 10), (15, 30), (25, 4)"
+
+TEST(sql_summary, buckets_share_the_change_between_their_rows)
+{
+    EXPECT_SQL(INTERPOLATED BUCKETS("counter_agg", READINGS), "20|2|2\n12|1.2|NULL\n2|0.4|NULL");
+    EXPECT_SQL(INTERPOLATED BUCKETS("gauge_agg", READINGS), "20|2|2\n-3|-0.3|NULL\n-13|-2.6|NULL");
+    EXPECT_SQL("SELECT interpolated_delta(s, b, '1 s') " BUCKETS("gauge_agg", READINGS),
+               "ERROR 22023");
+    EXPECT_SQL("SELECT count(*), sum(d), min(d) FILTER (WHERE n < 24) FROM (SELECT n, "
+               "interpolated_delta(c, to_timestamp(n * 3600), '1h', lag(c) OVER w, lead(c) OVER w) "
+               "d FROM (SELECT i / 2 n, counter_agg(to_timestamp(i * 1800), i / 2.0) c FROM "
+               "generate_series(0, 48) i GROUP BY 1) h WINDOW w AS (ORDER BY n)) q",
+               "25|24|1");
+}
+
+TEST(sql_summary, a_gauge_may_fall)
+{
+    EXPECT_SQL("SELECT delta(g), rate(g), time_delta(g), idelta_left(g), irate_left(g), "
+               "idelta_right(g), irate_right(g), num_changes(g), num_elements(g), last_val(g) FROM "
+               "(SELECT rollup(s) g FROM (SELECT s " BUCKETS("gauge_agg", READINGS) ") b) q",
+               "4|0.16|25|10|2|-26|-2.6|3|4|4");
+}
+
+#define STATES                                                                                     \
+    BUCKETS("state_agg", "(14, 'on'), (2, 'on'), (4, 'on'), (7, 'z'), (7, 'off'), (25, 'on')")
+#define ALL_STATES "(SELECT rollup(s) a FROM (SELECT s " STATES ") b) q"
+#define PERIOD "extract(epoch FROM start_time)::int, extract(epoch FROM end_time)::int FROM "
+
+TEST(sql_summary, a_state_holds_until_the_next_row)
+{
+    EXPECT_SQL("SELECT state, " PERIOD ALL_STATES ", state_timeline(a)",
+               "on|2|7\noff|7|14\non|14|25");
+    EXPECT_SQL("SELECT " PERIOD ALL_STATES ", state_periods(a, 'on')", "2|7\n14|25");
+    EXPECT_SQL("SELECT v.* FROM " ALL_STATES ", into_values(a) v", "off|00:00:07\non|00:00:16");
+    EXPECT_SQL(
+        "SELECT duration_in(a, 'z'), duration_in(a, 'on', to_timestamp(5), '10 s'), duration_in(a, "
+        "'on', to_timestamp(5), NULL), duration_in(a, NULL), state_at(a, to_timestamp(1)), "
+        "state_at(a, to_timestamp(7)), state_at(a, 'infinity') FROM " ALL_STATES,
+        "00:00:00|00:00:03|00:00:13|NULL|NULL|off|on");
+    EXPECT_SQL("SELECT count(*), sum(state) FROM state_int_timeline((SELECT "
+               "state_agg(to_timestamp(n), n % 3) FROM generate_series(1, 3000) n))",
+               "3000|3000");
+    EXPECT_SQL("SELECT duration_in(a, 1) FROM " ALL_STATES, "ERROR 22023");
+    EXPECT_SQL("SELECT rollup(s) FROM (SELECT state_agg(to_timestamp(n), n) s FROM "
+               "generate_series(1, 4) n GROUP BY n % 2) q",
+               "ERROR 22023");
+}
+
+TEST(sql_summary, a_bucket_begins_in_the_last_state_of_the_one_before)
+{
+    EXPECT_SQL("SELECT interpolated_duration_in(s, 'on', b, '10 s', lag(s) OVER w), "
+               "interpolated_duration_in(s, 'off', b, '10 s') " STATES,
+               "00:00:05|00:00:03\n00:00:06|00:00:00\n00:00:10|00:00:00");
+    EXPECT_SQL("SELECT state, " PERIOD "(SELECT *, lag(s) OVER w p " STATES
+               ") h, interpolated_state_timeline(s, b, '10 s', p)",
+               "on|2|7\noff|7|10\noff|10|14\non|14|20\non|20|30");
+}
+
+TEST(sql_summary, gauges_and_states_are_stored_from_cluster_version_5_on)
+{
+    static const char *const statements[] = {
+        "CREATE TABLE a (g gaugesummary, s stateagg[])",
+        "CREATE VIEW b AS SELECT state_agg(ts, v) FROM z",
+        ("CREATE MATERIALIZED VIEW c AS SELECT time_bucket('1h', ts), k, delta(gauge_agg(ts, v)) "
+         "FROM z GROUP BY 1, 2")};
+    for (uint32_t version = 4; version <= 5; version++) {
+        struct session_fixture f;
+        struct session_client *c = tables_fixture_open_at(&f, version);
+        PREPARE(c, "CREATE TABLE z (ts timestamptz, k text, v int, PRIMARY KEY (k, ts))");
+        for (size_t i = 0; i < SQL_COUNT(statements); i++) {
+            if (version == 5) {
+                PREPARE(c, statements[i]);
+            } else {
+                EXPECT_RUN(c, statements[i], "ERROR 0A000");
+                EXPECT_CONTAINS(c->message, "cluster version 5");
+            }
+        }
+        session_fixture_close(&f);
+    }
+}

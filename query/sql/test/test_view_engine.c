@@ -523,3 +523,25 @@ TEST(view_engine, the_creation_warns_if_the_view_will_be_larger_than_its_table)
                "NOTICE 00000\nCREATE MATERIALIZED VIEW");
     session_fixture_close(&f);
 }
+
+TEST(view_engine, gauges_and_states_follow_the_rows_through_stacked_views)
+{
+    static const char days[] =
+        "SELECT time_bucket('1 day', ts), k, gauge_agg(ts, bid), state_agg(ts, venue) s, "
+        "duration_in(state_agg(ts, size), 1) FROM t GROUP BY 1, 2";
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 5);
+    PREPARE(c, TICKS);
+    PREPARE(c, "CREATE MATERIALIZED VIEW v AS SELECT " HOUR
+               " b, k, gauge_agg(ts, bid) g, state_agg(ts, venue) s, state_agg(ts, size) n FROM t "
+               "GROUP BY 1, 2");
+    PREPARE(c, "CREATE MATERIALIZED VIEW w AS SELECT time_bucket('1 day', b), k, rollup(g) g, "
+               "rollup(s) s, duration_in(rollup(n), 1) FROM v GROUP BY 1, 2");
+    lead(&f.node);
+    expect_plan(c, days, "Materialized view: ");
+    expect_same(c, "TABLE w", days);
+    PREPARE(c, "DELETE FROM t WHERE size = 2 AND ts < '2023-12-30Z'");
+    expect_same(c, "TABLE w", days);
+    expect_same(c, days, days);
+    session_fixture_close(&f);
+}

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* counter_agg() and its accessors. A value below the one before it means that the counter has
- * restarted at zero. The field sql_stretch.sum holds the total of the values just before the
- * restarts.
+/* counter_agg(), gauge_agg() and their accessors. A value below the one before it means that a
+ * counter has restarted at zero. The field sql_stretch.sum holds the total of the values just
+ * before the restarts. A gauge ignores it.
  *
- * The summary is a jsonb object, whose member "state" has the encoded state as bytea prints it. */
+ * The summary of a counter is a jsonb object, whose member "state" has the encoded state as bytea
+ * prints it. */
 #include "base/text/quote.h"
 #include "sql/functions/json/sql_json_values.h"
 #include "sql/functions/summaries/sql_summary.h"
@@ -90,6 +91,16 @@ static void encode(struct sql_call *call, const void *state, struct buf *out)
     }
 }
 
+static void encode_gauge(struct sql_call *call, const void *state, struct buf *out)
+{
+    struct sql_stretch s;
+    if (sql_timeline_join(call, &((const struct counter *)state)->timeline, &rules, &s)) {
+        s.resets = 0;
+        s.sum = 0;
+        put_body(out, &s);
+    }
+}
+
 static void decode(struct sql_call *call, void *state, struct cursor *in)
 {
     struct counter *c = state;
@@ -109,6 +120,11 @@ static void decode(struct sql_call *call, void *state, struct cursor *in)
         sql_timeline_add(call, &c->timeline, &s);
     }
 }
+
+static const struct sql_state_codec gauge_codec = {.format = SQL_FORMAT_GAUGE,
+                                                   .needs_disjoint_times = true,
+                                                   .encode = encode_gauge,
+                                                   .merge = decode};
 
 static bool add_summary(struct sql_call *call, struct counter *c, struct bytes summary)
 {
@@ -207,30 +223,112 @@ enum accessor {
     LEFT_DELTA,
     RIGHT_DELTA,
     LEFT_RATE,
+    RIGHT_RATE,
+    DELTA,
+    RATE,
+    SECONDS,
 };
+
+enum argument { SUMMARY, START, LENGTH, PREVIOUS, NEXT };
+
+static bool is_of_gauge(const struct sql_call *call)
+{
+    return call->types[SUMMARY] == SQL_GAUGE;
+}
+
+static double change_between(const struct sql_call *call, struct sql_point a, struct sql_point b)
+{
+    return is_of_gauge(call) ? b.value - a.value : increase_between(a, b);
+}
+
+static bool read_summary(struct sql_call *call, size_t index, struct sql_stretch *s)
+{
+    struct counter c = {0};
+    bool ok = is_of_gauge(call) ? sql_summary_read(call, index, &gauge_codec, &c)
+                                : add_summary(call, &c, sql_text_arg(call, index));
+    return ok && sql_timeline_join(call, &c.timeline, &rules, s);
+}
+
+static bool return_part(struct sql_call *call, const struct sql_stretch *s)
+{
+    int wanted = call->function->variant;
+    double delta = s->last.value - s->first.value + s->sum;
+    double seconds = seconds_between(s->first, s->last);
+    if (wanted == LEFT_DELTA || wanted == LEFT_RATE) {
+        delta = change_between(call, s->first, s->second);
+        seconds = seconds_between(s->first, s->second);
+    } else if (wanted == RIGHT_DELTA || wanted == RIGHT_RATE) {
+        delta = change_between(call, s->last_but_one, s->last);
+        seconds = seconds_between(s->last_but_one, s->last);
+    }
+    if (wanted == RATE || wanted == LEFT_RATE || wanted == RIGHT_RATE) {
+        return sql_summary_return(call, seconds > 0, delta / seconds);
+    }
+    const union sql_value results[] = {
+        [ELEMENTS] = sql_integer(s->count),
+        [CHANGES] = sql_integer(s->changes),
+        [FIRST_VALUE] = sql_real(s->first.value),
+        [LAST_VALUE] = sql_real(s->last.value),
+        [FIRST_TIME] = sql_integer(s->first.time),
+        [LAST_TIME] = sql_integer(s->last.time),
+        [LEFT_DELTA] = sql_real(delta),
+        [RIGHT_DELTA] = sql_real(delta),
+        [DELTA] = sql_real(delta),
+        [SECONDS] = sql_real(seconds),
+    };
+    call->result = results[wanted];
+    return true;
+}
 
 static bool access_state(struct sql_call *call)
 {
-    struct counter c = {0};
     struct sql_stretch s;
-    if (!roll_up(call, &c) || !sql_timeline_join(call, &c.timeline, &rules, &s)) {
+    return read_summary(call, SUMMARY, &s) && return_part(call, &s);
+}
+
+/* Returns false if the summary is null or was omitted. */
+static bool read_neighbour(struct sql_call *call, size_t index, struct sql_stretch *s)
+{
+    struct bytes omitted = bytes_str(is_of_gauge(call) ? "" : "null");
+    return call->nulls[index] == 0 && !bytes_equal(sql_text_arg(call, index), omitted) &&
+           read_summary(call, index, s);
+}
+
+/* Extends the summary to the bounds of its bucket. It gets its share of the change between its
+ * rows and those of each neighbour. */
+static bool access_bucket(struct sql_call *call)
+{
+    if (memchr(call->nulls, 1, PREVIOUS) != NULL) {
+        return sql_return_null(call);
+    }
+    struct sql_context *c = call->context;
+    struct sql_stretch s;
+    struct sql_stretch previous;
+    struct sql_stretch next;
+    int64_t start = call->args[START].integer;
+    if (!read_summary(call, SUMMARY, &s) || !sql_check_finite_time(call, start)) {
         return false;
     }
-    double seconds = seconds_between(s.first, s.second);
-    const union sql_value results[] = {
-        [ELEMENTS] = sql_integer(s.count),
-        [CHANGES] = sql_integer(s.changes),
-        [FIRST_VALUE] = sql_real(s.first.value),
-        [LAST_VALUE] = sql_real(s.last.value),
-        [FIRST_TIME] = sql_integer(s.first.time),
-        [LAST_TIME] = sql_integer(s.last.time),
-        [LEFT_DELTA] = sql_real(increase_between(s.first, s.second)),
-        [RIGHT_DELTA] = sql_real(increase_between(s.last_but_one, s.last)),
-        [LEFT_RATE] = sql_real(increase_between(s.first, s.second) / seconds),
-    };
-    call->result = results[call->function->variant];
-    call->result_null = call->function->variant == LEFT_RATE && seconds <= 0;
-    return true;
+    int64_t end = sql_time_add(c, c->settings->zone, start, call->args[LENGTH].interval, 1);
+    bool has_previous = read_neighbour(call, PREVIOUS, &previous);
+    bool has_next = read_neighbour(call, NEXT, &next);
+    if (!sql_stretch_check_bucket(call, &s, start, end, has_previous ? &previous : NULL,
+                                  has_next ? &next : NULL)) {
+        return false;
+    }
+    if (has_previous && start < s.first.time) {
+        double share = sql_nanos_between(start, s.first.time) /
+                       sql_nanos_between(previous.last.time, s.first.time);
+        s.sum += share * change_between(call, previous.last, s.first);
+        s.first.time = start;
+    }
+    if (has_next) {
+        double share =
+            sql_nanos_between(s.last.time, end) / sql_nanos_between(s.last.time, next.first.time);
+        s.sum += share * change_between(call, s.last, next.first);
+        s.last.time = end;
+    }
+    return return_part(call, &s);
 }
 
 static const struct sql_state_codec codec = {.format = SQL_FORMAT_COUNTER,
@@ -242,6 +340,23 @@ static const struct sql_aggregate of_rows = {
     .state_size = sizeof(struct counter), .step = step, .finish = finish, .codec = &codec};
 static const struct sql_aggregate of_summaries = {
     .state_size = sizeof(struct counter), .step = roll_up, .finish = finish, .codec = &codec};
+static const struct sql_aggregate gauge_of_rows = {.state_size = sizeof(struct counter),
+                                                   .step = step,
+                                                   .finish = sql_summary_finish,
+                                                   .codec = &gauge_codec};
+static const struct sql_aggregate gauge_of_summaries = {.state_size = sizeof(struct counter),
+                                                        .step = sql_summary_roll_up,
+                                                        .finish = sql_summary_finish,
+                                                        .codec = &gauge_codec};
+
+#define INTERPOLATED(name, accessor, type, omitted)                                                \
+    {name,                                                                                         \
+     SQL_FLOAT8,                                                                                   \
+     {type, SQL_TIMESTAMPTZ, SQL_INTERVAL, type, type},                                            \
+     access_bucket,                                                                                \
+     SQL_CALLED_ON_NULL,                                                                           \
+     accessor,                                                                                     \
+     .parameters = "summary,start,interval,prev=" omitted ",next=" omitted}
 
 static const struct sql_function functions[] = {
     {"counter_agg", SQL_JSONB, {SQL_TIMESTAMPTZ, SQL_FLOAT8}, .aggregate = &of_rows},
@@ -260,6 +375,26 @@ static const struct sql_function functions[] = {
     {"idelta_left", SQL_FLOAT8, {SQL_JSONB}, access_state, .variant = LEFT_DELTA},
     {"idelta_right", SQL_FLOAT8, {SQL_JSONB}, access_state, .variant = RIGHT_DELTA},
     {"irate_left", SQL_FLOAT8, {SQL_JSONB}, access_state, .variant = LEFT_RATE},
+    INTERPOLATED("interpolated_delta", DELTA, SQL_JSONB, "null"),
+    INTERPOLATED("interpolated_rate", RATE, SQL_JSONB, "null"),
+
+    {"gauge_agg", SQL_GAUGE, {SQL_TIMESTAMPTZ, SQL_FLOAT8}, .aggregate = &gauge_of_rows},
+    {"rollup", SQL_GAUGE, {SQL_GAUGE}, .aggregate = &gauge_of_summaries},
+    {"delta", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = DELTA},
+    {"rate", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = RATE},
+    {"time_delta", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = SECONDS},
+    {"num_elements", SQL_INT8, {SQL_GAUGE}, access_state, .variant = ELEMENTS},
+    {"num_changes", SQL_INT8, {SQL_GAUGE}, access_state, .variant = CHANGES},
+    {"first_val", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = FIRST_VALUE},
+    {"last_val", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = LAST_VALUE},
+    {"first_time", SQL_TIMESTAMPTZ, {SQL_GAUGE}, access_state, .variant = FIRST_TIME},
+    {"last_time", SQL_TIMESTAMPTZ, {SQL_GAUGE}, access_state, .variant = LAST_TIME},
+    {"idelta_left", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = LEFT_DELTA},
+    {"idelta_right", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = RIGHT_DELTA},
+    {"irate_left", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = LEFT_RATE},
+    {"irate_right", SQL_FLOAT8, {SQL_GAUGE}, access_state, .variant = RIGHT_RATE},
+    INTERPOLATED("interpolated_delta", DELTA, SQL_GAUGE, ""),
+    INTERPOLATED("interpolated_rate", RATE, SQL_GAUGE, ""),
 };
 
 const struct sql_function_set sql_counter_functions = {functions, SQL_COUNT(functions)};

@@ -224,11 +224,9 @@ static bool access_bucket(struct sql_call *call)
     int64_t end = sql_time_add(c, c->settings->zone, start, call->args[LENGTH].interval, 1);
     bool has_previous = read_neighbour(call, PREVIOUS, &method, &previous);
     bool has_next = read_neighbour(call, NEXT, &method, &next);
-    if (sql_failed(c) || s.first.time < start || s.last.time >= end ||
-        (has_previous && previous.last.time > start) || (has_next && next.first.time < end)) {
-        return sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
-                        "%s() needs a summary within the interval, and neighbours outside it",
-                        call->function->name);
+    if (!sql_stretch_check_bucket(call, &s, start, end, has_previous ? &previous : NULL,
+                                  has_next ? &next : NULL)) {
+        return false;
     }
     if (has_previous && start < s.first.time) {
         struct sql_point p = point_at(method, previous.last, s.first, start);

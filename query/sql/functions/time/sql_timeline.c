@@ -66,12 +66,26 @@ struct sql_point sql_read_point(struct cursor *in)
     return (struct sql_point){time, sql_read_real(in)};
 }
 
+bool sql_stretch_check_bucket(struct sql_call *call, const struct sql_stretch *s, int64_t start,
+                              int64_t end, const struct sql_stretch *previous,
+                              const struct sql_stretch *next)
+{
+    if (s->first.time < start || s->last.time >= end ||
+        (previous != NULL && previous->last.time > start) ||
+        (next != NULL && next->first.time < end)) {
+        sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                 "%s() needs a summary within the interval, and neighbours outside it",
+                 call->function->name);
+    }
+    return !sql_failed(call->context);
+}
+
 bool sql_timeline_add(struct sql_call *call, struct sql_timeline *t, const struct sql_stretch *s)
 {
     return sql_space_append(call, &t->stretches, bytes_of(s, sizeof *s));
 }
 
-static bool fail_overlap(struct sql_call *call)
+bool sql_timeline_fail_overlap(struct sql_call *call)
 {
     sql_fail(call->context, SQLSTATE_INVALID_PARAMETER_VALUE,
              "%s() cannot join summaries whose times overlap", call->function->name);
@@ -101,7 +115,7 @@ bool sql_timeline_join(struct sql_call *call, const struct sql_timeline *t,
             rules->extend(out, &next);
             out->last = next.last;
         } else {
-            return fail_overlap(call);
+            return sql_timeline_fail_overlap(call);
         }
     }
     return has_total;

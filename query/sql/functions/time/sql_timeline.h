@@ -37,6 +37,12 @@ struct sql_stretch {
     int64_t changes;
 };
 
+/* Fails unless 's' lies within a bucket, and its neighbours, which may be NULL, outside it. Also
+ * returns false after an earlier error. */
+bool sql_stretch_check_bucket(struct sql_call *call, const struct sql_stretch *s, int64_t start,
+                              int64_t end, const struct sql_stretch *previous,
+                              const struct sql_stretch *next);
+
 struct sql_timeline_rules {
     /* Summarizes one or more sorted points. */
     struct sql_stretch (*summarize)(const struct sql_point *points, size_t count);
@@ -56,5 +62,6 @@ bool sql_timeline_add(struct sql_call *call, struct sql_timeline *t, const struc
  * point. */
 bool sql_timeline_join(struct sql_call *call, const struct sql_timeline *t,
                        const struct sql_timeline_rules *rules, struct sql_stretch *out);
+bool sql_timeline_fail_overlap(struct sql_call *call); /* returns false */
 
 #endif
