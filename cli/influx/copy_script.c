@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Generates the SQL to run after a copy from InfluxDB: materialized views, retentions and policy
- * names. */
+/* Generates the SQL to run after a copy from InfluxDB: retentions, policy names, and continuous
+ * queries or the materialized views that replace them. */
 #include "cli/influx/copy_script.h"
 
 #include <stdio.h>
@@ -9,6 +9,7 @@
 #include "base/text/duration.h"
 #include "base/text/quote.h"
 #include "cli/influx/copy_view.h"
+#include "proto/influx/influx_lexer.h"
 
 enum { COMMENT_SIZE = 4096 };
 
@@ -63,9 +64,45 @@ static void put_query(const struct copy_plan *plan, const struct copy_policy *po
         put_comment(out, "For the continuous query '%s':", q->name);
         put_comment(out, "Point its dashboards at the name below. A DELETE of rows also changes "
                          "these buckets, unless the view has a start_offset.");
+        put_comment(out, "Later measurements and fields are NOT downsampled, and the view lacks "
+                         "the query's results for expired rows. With --policies and unchanged "
+                         "database names, the query itself goes on instead.");
         buf_put_bytes(out, buf_bytes(&views));
     }
     buf_deinit(&views);
+}
+
+/* A continuous query names its databases and policies, so it runs only if those names stay. */
+static bool keeps_names(const struct copy_plan *plan)
+{
+    for (size_t i = 0; i < plan->policy_count; i++) {
+        const struct copy_policy *p = &plan->policies[i];
+        if (p->is_default ? strcmp(p->target, p->database) != 0 : !p->is_linked) {
+            return false;
+        }
+    }
+    return plan->links_policies;
+}
+
+static void put_continuous(const struct copy_query *q, struct buf *out)
+{
+    char name[COMMENT_SIZE];
+    struct bytes body = bytes_str(q->text);
+    if (!influx_take_symbol(&body, "CREATE CONTINUOUS QUERY") ||
+        !influx_take_text(&body, '"', name, sizeof name) || !influx_take_word(&body, "ON") ||
+        !influx_take_text(&body, '"', name, sizeof name)) {
+        put_comment(out, "The continuous query '%s' is NOT created: its text is unusual.", q->name);
+        put_comment(out, "  %s", q->text);
+        return;
+    }
+    put_comment(out, "This query starts now. Fill the time since the copy with its SELECT INTO.");
+    buf_printf(out, "CREATE CONTINUOUS QUERY ");
+    quote_put(out, bytes_str(q->name), '"', '"');
+    buf_printf(out, " ON ");
+    quote_put(out, bytes_str(q->database), '"', '"');
+    buf_printf(out, " AS\n  ");
+    quote_put(out, body, '\'', '\'');
+    buf_printf(out, ";\n");
 }
 
 static void put_alter_database(const struct copy_policy *policy, const char *clause,
@@ -159,10 +196,18 @@ void copy_script_put(const struct copy_plan *plan, const struct copy_policy *pol
     if (plan->queries_failure.code != ERR_OK && policy == plan->policies) {
         put_comment(out, "The continuous queries are NOT listed: %s", plan->queries_failure.text);
     }
-    for (size_t i = 0; i < plan->query_count; i++) {
+    bool runs_queries = keeps_names(plan);
+    for (size_t i = 0; !runs_queries && i < plan->query_count; i++) {
         put_query(plan, policy, &plan->queries[i], out);
     }
     if (copy_policy_has_target(policy) && policy->retention_ms > 0) {
         put_retentions(policy, retention, out);
+    }
+    /* The queries come last, when all their policies exist. */
+    bool is_last = policy == &plan->policies[plan->policy_count - 1];
+    for (size_t i = 0; runs_queries && is_last && i < plan->query_count; i++) {
+        if (copy_plan_find(plan, plan->queries[i].database, NULL) != NULL) {
+            put_continuous(&plan->queries[i], out);
+        }
     }
 }

@@ -239,6 +239,7 @@ class Small(WithServers):
         scripts = {d["database"]: d["script"] for d in output["databases"]}
         self.assertEqual(list(scripts), ["plant", "plant_year"])
         self.assertIn("'d?e' is NOT replaced", scripts["plant"])
+        self.assertIn("Later measurements and fields are NOT downsampled", scripts["plant"])
         self.assertIn("'chain' is NOT replaced: it reads the results", scripts["plant"])
         (self.cwd / "script.sql").write_text("".join(scripts.values()))
         for database in ("plant_year", "plant"):

@@ -71,6 +71,8 @@ ALERT = "a PAUSED AS SELECT v AS value FROM t WHERE false"
 DROP_ALERT = "DROP ALERT IF EXISTS a"
 RULE_FILE = "f (GROUP g (ALERT b PAUSED AS PROMQL 'up == 0'))"
 DROP_RULES = "DROP RULES IF EXISTS f"
+CONTINUOUS = "c PAUSED AS 'BEGIN SELECT sum(v) INTO sums FROM t GROUP BY time(1h) END'"
+DROP_CONTINUOUS = "DROP CONTINUOUS QUERY IF EXISTS c"
 
 CASES = [
     Case("", "SELECT 1", ALL),
@@ -127,6 +129,10 @@ CASES = [
     Case("alter alert", "ALTER ALERT a PAUSE", OWNERS, f"CREATE ALERT {ALERT}", DROP_ALERT),
     Case("drop alert", "DROP ALERT a", OWNERS, f"CREATE ALERT {ALERT}", DROP_ALERT),
     Case("drop rules", "DROP RULES f", OWNERS, f"CREATE RULES {RULE_FILE}", DROP_RULES),
+    *both("create continuous query", "create or replace continuous query", OWNERS, CONTINUOUS,
+          after=DROP_CONTINUOUS),
+    Case("drop continuous query", "DROP CONTINUOUS QUERY c", OWNERS,
+         f"CREATE CONTINUOUS QUERY {CONTINUOUS}", DROP_CONTINUOUS),
     Case("show rules", "SHOW RULES", READERS),
     Case("show alerts", "SHOW ALERTS", READERS),
     Case("show receivers", "SHOW RECEIVERS", ALL),

@@ -1,16 +1,31 @@
 # SPDX-License-Identifier: Apache-2.0
 """Requests of line protocol, and the INSERT that has the same effect on the oracle."""
 
+import dataclasses
 import datetime
 import re
 
 from column_types import ticks
 from json_writes import OPTIONS, json_text
-from shapes import COLUMN, PRIMARY, TIME, names, new_line_column
+from shapes import COLUMN, PRIMARY, TAG, TIME, names, new_line_column
 from steps import Lines
 from tables import literal
 
 UNITS = {"ms": 3, "us": 6, "ns": 9}
+STAGE = "staged_lines"
+
+
+class CopiedLines(Lines):
+    """The lines go to a measurement of their own, and SELECT INTO takes them to the table."""
+
+    def send(self, run):
+        super().send(run)
+        run.post_influxql(self.node, f"SELECT * INTO {self.table} FROM {STAGE} GROUP BY *",
+                          "copies of InfluxQL")
+        run.post_influxql(self.node, f"DROP MEASUREMENT {STAGE}", "drops of staged lines")
+
+    def __str__(self):
+        return f"{super().__str__()}\n-- then SELECT * INTO {self.table} FROM {STAGE} GROUP BY *"
 
 
 def plain_tag_text(value, precision):
@@ -95,12 +110,17 @@ def write_lines(h, shape, count=None):
     values = ", ".join(
         f"({', '.join(literal(row[c][0] if c in row else None) for c in shape.columns)})"
         for row in joined(shape, rows))
-    body = "".join(line_text(h, shape, row, row is rows[0]) for row in rows)
+    # SELECT INTO changes the order of the rows, so that order must not matter.
+    is_copied = (not added and not shape.having(TAG) and len(values) % 2 == 0
+                 and len({row[shape.key()[-1]] for row in rows}) == len(rows))
+    target = dataclasses.replace(shape, name=STAGE) if is_copied else shape
+    body = "".join(line_text(h, target, row, row is rows[0]) for row in rows)
     path = f"/write?precision={unit}"
-    if not added:  # JSON would give new columns other types
+    if not added and not is_copied:  # JSON would give new columns other types
         tags = [column for column in shape.columns if column.is_tag()]
         if text := json_text(body, [{c: row[c][0] for c in row} for row in rows], tags):
             body, path = text, f"/api/v1/json?table={shape.name}&time={shape.key()[-1].name}"
             path += OPTIONS
-    return [Lines(body, path, h.node(), shape.name, definition + shape.added_in_oracle(added),
-                  f"INSERT INTO {shape.name} ({names(shape.columns)}) VALUES {values}")]
+    kind = CopiedLines if is_copied else Lines
+    return [kind(body, path, h.node(), shape.name, definition + shape.added_in_oracle(added),
+                 f"INSERT INTO {shape.name} ({names(shape.columns)}) VALUES {values}")]

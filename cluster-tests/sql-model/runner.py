@@ -320,8 +320,8 @@ class Run:
         self.cluster.wait("the answer to line protocol", attempt)
         self.outcomes["requests of JSON" if is_json else "requests of lines"] += 1
 
-    def post_influxql(self, node, text):
-        """A statement that deletes, which may be repeated."""
+    def post_influxql(self, node, text, outcome="deletes of InfluxQL"):
+        """A statement that may be repeated."""
         target = f"/query?db={self.database}"
         form = urllib.parse.urlencode({"q": text}).encode()
 
@@ -336,7 +336,7 @@ class Run:
             return True
         self.connect(node).close()
         self.cluster.wait("the answer to InfluxQL", attempt)
-        self.outcomes["deletes of InfluxQL"] += 1
+        self.outcomes[outcome] += 1
 
     def call_write(self, node, request):
         """The id of the request makes it safe to send it again."""

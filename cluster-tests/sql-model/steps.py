@@ -138,8 +138,11 @@ class Lines:
         if self.definition:
             run.oracle.define(self.definition, self.table)
         run.oracle.connection.execute(self.insert)
-        run.post_lines(self.node, self.path, self.body)
+        self.send(run)
         run.changed(self.table)
+
+    def send(self, run):
+        run.post_lines(self.node, self.path, self.body)
 
     def __str__(self):
         return f"-- POST {self.path} to n{self.node + 1}:\n{self.body.rstrip()}"

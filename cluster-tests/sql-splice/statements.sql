@@ -219,6 +219,7 @@ SELECT first(f8), last(s), last_row(u8), firstts(i4), twa(ts, f8), last(*) FROM 
 SELECT histogram(f8, 0, 10, 4), delta(counter_agg(ts, i4)), rate(counter_agg(ts, f8)), num_resets(counter_agg(ts, u8)) FROM mixed GROUP BY k
 SELECT approx_percentile(0.9, rollup(p)), approx_percentile_array(ARRAY[0, 0.5], rollup(u)), approx_percentile_rank(2, rollup(p)), error(rollup(u)), mean(rollup(p)), distinct_count(rollup(h)), stderror(rollup(a)) FROM (SELECT percentile_agg(f8) p, uddsketch(20, 0.01, i4) u, hyperloglog(64, s) h, approx_count_distinct(u8) a FROM mixed GROUP BY k) q
 SELECT k, stddev(rolling(a) OVER w, 'pop'), kurtosis(a), slope(rollup(b) OVER w), covariance(b), vwap(rollup(c) OVER w), open_time(c), high(candlestick(now(), 1, 2, 0, 1, NULL)) FROM (SELECT k, stats_agg(f8) a, stats_agg(f4, i8) b, candlestick_agg(ts, f8, i2) c FROM mixed GROUP BY k) q WINDOW w AS (ORDER BY k ROWS 2 PRECEDING)
+SELECT interpolated_delta(g, slot, '1 hour', lag(g) OVER w, lead(g) OVER w), rate(rollup(g) OVER w), interpolated_duration_in(s, 1, slot, '1 hour', lag(s) OVER w), state_at_int(rollup(s) OVER w, slot), (SELECT max(duration) FROM into_int_values(s)) FROM (SELECT time_bucket('1 hour', ts) slot, gauge_agg(ts, f8) g, state_agg(ts, i4) s FROM mixed GROUP BY 1) q WINDOW w AS (ORDER BY slot)
 SELECT average(rollup(t) OVER w), integral(t, 'hour'), interpolated_average(t, slot, '1 hour', lag(t) OVER w, lead(t) OVER w), delta(rollup(c) OVER w), irate_left(c), last_val(t::bytea::timeweightsummary) FROM (SELECT time_bucket('1 hour', ts) slot, time_weight('Linear', ts, f8) t, counter_agg(ts, i4) c FROM mixed GROUP BY 1) q WINDOW w AS (ORDER BY slot)
 SELECT time, value FROM unnest((SELECT lttb(ts, f8, 5) FROM mixed))
 SELECT time_bucket_gapfill('2 hours', ts) AS slot, k, locf(max(s)), interpolate(avg(f8)), interpolate(min(i4), 'prev') FROM mixed WHERE ts >= '2025-03-29 18:00' AND ts < '2025-03-30 12:00' GROUP BY slot, k
@@ -277,4 +278,6 @@ CREATE ALERT busy EVERY 1h FOR 5m KEEP FIRING FOR 1m LABELS (a = 'b') ANNOTATION
 CREATE OR REPLACE ALERT down OFFSET 1m LIMIT 5 PAUSED AS PROMQL 'up == 0'; ALTER ALERT down RESUME
 CREATE RULES f (GROUP g EVERY 1h (RECORD r LABELS (a = 'b') AS PROMQL 'sum(up)', ALERT a AS PROMQL 'r > 1')); DROP RULES f
 CREATE OR REPLACE RULES f (GROUP g (ALERT a AS PROMQL 'up')) DRY RUN
+CREATE CONTINUOUS QUERY c PAUSED AS 'BEGIN SELECT mean(load) INTO loads FROM metrics GROUP BY time(1h), * END'; DROP CONTINUOUS QUERY IF EXISTS c
+CREATE OR REPLACE CONTINUOUS QUERY e PAUSED AS 'RESAMPLE FOR 2h BEGIN SELECT max(*) INTO tops FROM /^none/ GROUP BY time(1h) END'; DROP CONTINUOUS QUERY IF EXISTS e
 SHOW RULES; SHOW ALERTS; SHOW HEALTH ALERTS; SHOW RECEIVERS

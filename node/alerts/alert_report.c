@@ -173,14 +173,14 @@ static void read_report(struct sql_execution *x, struct bytes node, struct bytes
 }
 
 /* Returns how many nodes have reported. */
-static size_t ask_once(struct sql_execution *x, enum report_subject subject, struct sql_list *rows)
+static size_t ask_once(struct sql_execution *x, enum report_subject subject, const char *database,
+                       struct sql_list *rows)
 {
     struct buf request = {0};
     struct buf responses = {0};
     struct err e;
     size_t count = 0;
-    buf_printf(&request, "%c%c%s", SQL_ACTIVITY_ALERTS, (int)subject,
-               x->context->settings->database);
+    buf_printf(&request, "%c%c%s", SQL_ACTIVITY_ALERTS, (int)subject, database);
     if (x->backend->ask_peers(x->backend->self, buf_bytes(&request), &responses, &e) != ERR_OK) {
         sql_fail_with(x->context, &e);
     }
@@ -205,6 +205,12 @@ static size_t ask_once(struct sql_execution *x, enum report_subject subject, str
 
 struct sql_list alert_report_ask(struct sql_execution *x, enum report_subject subject)
 {
+    return alert_report_ask_about(x, subject, x->context->settings->database);
+}
+
+struct sql_list alert_report_ask_about(struct sql_execution *x, enum report_subject subject,
+                                       const char *database)
+{
     const struct sql_backend *b = x->backend;
     struct sql_list rows = {0};
     bool needs_leader = subject <= REPORT_ALERTS;
@@ -212,7 +218,7 @@ struct sql_list alert_report_ask(struct sql_execution *x, enum report_subject su
         return rows;
     }
     uint64_t end_ms = b->monotonic_ms(b->self) + LEADER_WAIT_MS;
-    while (sql_continue(x->context) && ask_once(x, subject, &rows) != 1 && needs_leader) {
+    while (sql_continue(x->context) && ask_once(x, subject, database, &rows) != 1 && needs_leader) {
         if (b->monotonic_ms(b->self) >= end_ms) {
             sql_fail(x->context, SQLSTATE_CANNOT_CONNECT_NOW,
                      "no leader runs the rules; see SHOW HEALTH ALERTS and tidemark status");

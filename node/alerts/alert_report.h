@@ -30,6 +30,9 @@ struct report_row {
 
 /* Returns a list of struct report_row, for the session's database. Errors go to the context. */
 struct sql_list alert_report_ask(struct sql_execution *x, enum report_subject subject);
+/* The same for a database other than that of the session. */
+struct sql_list alert_report_ask_about(struct sql_execution *x, enum report_subject subject,
+                                       const char *database);
 /* Checks that the user may list the rules and alerts of the session's database. */
 bool alert_report_may_list(struct sql_execution *x);
 /* Returns the row of a rule, or a placeholder if the leader does not run it. */

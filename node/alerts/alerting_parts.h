@@ -25,6 +25,10 @@ struct rule_state {
     int64_t run_ms;        /* 0: it has not run on this leader */
     uint64_t duration_us;
     char *error; /* of the last run; may be NULL */
+
+    /* Of a continuous query: */
+    int64_t due_ms; /* when to look at its stored progress again */
+    bool has_gap;   /* 'error' tells of missing results, and stays until the next run */
 };
 
 struct rule_states {
@@ -75,6 +79,23 @@ void rule_runs_advance(struct rule_runs *r);
 /* Takes the samples, and writes them as the rule's author. Nobody waits for the result. */
 void rule_runs_write(struct rule_runs *r, struct rule *rule, struct buf *samples);
 void rule_runs_close(struct rule_runs *r);
+
+/* --- continuous_runs.c --- */
+
+/* One turn of a continuous query. Its task has it while it runs. */
+struct continuous_turn {
+    struct rule *const *rules; /* the query, and those that run after it */
+    size_t count;
+    int64_t time_ms; /* up to which its runs are due */
+    int64_t clock_ms;
+
+    struct rule_progress progress;
+    bool has_run;
+    bool has_rewound; /* later queries have become due */
+    struct err gap;   /* which results are missing for good */
+};
+
+void continuous_turn_run(struct continuous_turn *t, struct sql_task *task, struct sql_error *error);
 
 /* --- rule_sync.c: loads rules and alerts from the store, and commits changed alerts --- */
 

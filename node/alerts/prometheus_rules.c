@@ -107,7 +107,7 @@ static bool allows(const struct sql_language_call *call, const char *name, const
 
 static bool is_wanted(const struct sql_language_call *call, const struct rule *r)
 {
-    return allows(call, "type", r->records ? "record" : "alert") &&
+    return !r->is_continuous && allows(call, "type", r->records ? "record" : "alert") &&
            allows(call, "rule_name[]", r->name) && allows(call, "rule_group[]", r->group) &&
            allows(call, "file[]", r->file);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs the rules of a group one after another. A rule's query is a SQL task of its author. Its
- * samples then take the path of remote write, so that the next rule can read them.
+ * samples then take the path of remote write, so that the next rule can read them. The task of a
+ * continuous query stores its rows itself.
  *
  *   READY ──► QUERYING ──► WRITING ──► READY for the next rule */
 #include <inttypes.h>
@@ -16,6 +17,9 @@
 
 enum { TIMEOUT_MS_MIN = 10 * 1000, TIMEOUT_MS_MAX = 60 * 1000 };
 
+/* The longest pauses of a continuous query: between looks at its progress, and after a failure. */
+enum { LOOK_MS = 60 * 1000, RETRY_MS = 10 * 1000 };
+
 enum step { READY, QUERYING, WRITING };
 
 struct run {
@@ -28,12 +32,14 @@ struct run {
     size_t position;
     int64_t time_ms;
     int64_t clock_ms; /* the wall clock minus the monotonic one at the start */
+    bool is_all_due;  /* a continuous query has sent later ones back */
     enum step step;
     bool is_waiting; /* for the task or the write */
 
     /* Of the current rule. The task has these while it runs. */
     uint64_t start_us;
     struct rule_query query;
+    struct continuous_turn turn;
     struct sightings recorded;
     bool knows_recorded;
     bool is_result_taken;
@@ -115,6 +121,13 @@ static void run_task(struct sql_task *t)
     }
 }
 
+static void run_continuous_task(struct sql_task *t)
+{
+    struct run *run = (struct run *)t;
+    t->backend.helpers = NULL;
+    continuous_turn_run(&run->turn, t, &run->error);
+}
+
 /* --- on the loop --- */
 
 static void resume(void *argument)
@@ -170,11 +183,30 @@ static bool has_database(const struct run *run)
     return exists;
 }
 
+/* After an outage, a continuous query waits for the rows that senders have buffered. */
+static bool is_resting(const struct run *run, const struct rule_state *s)
+{
+    const struct alerting *a = run->alerting;
+    bool is_early = run->time_ms < s->due_ms && s->due_ms <= a->now_ms + LOOK_MS;
+    return a->monotonic_ms < s->held_until_ms || (is_early && !run->is_all_due);
+}
+
 static void start_query(struct run *run)
 {
     struct service *service = run->alerting->service;
     struct rule_state *s = state_of(run);
     struct sql_task_options options = {.run = run_task, .done = end_task};
+    if (s != NULL && s->rule->is_continuous) {
+        if (is_resting(run, s)) {
+            run->position++;
+            return;
+        }
+        options.run = run_continuous_task;
+        run->turn = (struct continuous_turn){.rules = run->rules.items + run->position,
+                                             .count = run->rules.count - run->position,
+                                             .time_ms = run->time_ms,
+                                             .clock_ms = run->alerting->now_ms};
+    }
     run->step = QUERYING;
     run->start_us = io_monotonic_us(service->io);
     if (s == NULL || !has_database(run) || !find_author(run, &options.actor)) {
@@ -210,7 +242,7 @@ static void take_result(struct run *run)
     run->step = WRITING;
     /* After a jump of the clock, the run's time does not fit the timers of the alerts. */
     bool has_jumped = llabs(a->now_ms - a->monotonic_ms - run->clock_ms) >= ALERTING_JUMP_MS_MIN;
-    if (s == NULL || run->error.message[0] != '\0') {
+    if (s == NULL || run->error.message[0] != '\0' || s->rule->is_continuous) {
         return;
     }
     run->is_result_taken = true;
@@ -253,6 +285,32 @@ static void conclude(struct run *run, struct rule_state *s)
     rule_state_conclude(a, s, run->error.message);
 }
 
+static void conclude_continuous(struct run *run, struct rule_state *s)
+{
+    struct alerting *a = run->alerting;
+    const struct continuous_turn *t = &run->turn;
+    run->is_all_due |= t->has_rewound;
+    if (run->error.message[0] != '\0') {
+        s->due_ms = run->time_ms + (s->rule->every_ms < RETRY_MS ? s->rule->every_ms : RETRY_MS);
+        s->has_gap = false;
+        conclude(run, s);
+        return;
+    }
+    if (t->has_run) {
+        s->has_gap = t->gap.code != ERR_OK;
+        fail(run, "", t->gap.text);
+        conclude(run, s);
+    } else if (!s->has_gap) {
+        rule_state_conclude(a, s, "");
+    }
+    int64_t due_ms = t->progress.due_ns / 1000000;
+    s->due_ms = due_ms < a->now_ms + LOOK_MS ? due_ms : a->now_ms + LOOK_MS;
+    s->run_ms = t->progress.last_ns / 1000000;
+    if (t->has_run && due_ms < run->time_ms) {
+        run->time_ms = s->run_ms; /* it is still catching up, and later queries stay behind it */
+    }
+}
+
 /* Gives the recorded series back to the rule's state. If the rule has ended during this run, it
  * starts to write their stale markers instead, and returns false. */
 static bool return_recorded(struct run *run)
@@ -286,7 +344,9 @@ static void end_rule(struct run *run)
         return;
     }
     struct rule_state *s = state_of(run);
-    if (s != NULL) {
+    if (s != NULL && s->rule->is_continuous) {
+        conclude_continuous(run, s);
+    } else if (s != NULL) {
         conclude(run, s);
     }
     clear_rule(run);

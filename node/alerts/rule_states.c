@@ -161,8 +161,12 @@ static void schedule(struct scheduler *s, const struct rule_list *rules)
     for (size_t i = 0; i < rules->count; i++) {
         uint64_t key = rule_group_key(rules->items[i]);
         if (count == 0 || jobs[count - 1].key != key) {
+            const struct rule *r = rules->items[i];
             jobs[count++] = (struct scheduled_job){
-                .key = key, .every_ms = rules->items[i]->every_ms, .first = i};
+                .key = key,
+                .every_ms = r->is_continuous ? RULE_CONTINUOUS_EVERY_MS_MIN : r->every_ms,
+                .catches_up = r->is_continuous,
+                .first = i};
         }
         jobs[count - 1].count++;
     }
@@ -188,6 +192,7 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
             states[count] = *old;
             *old = (struct rule_state){.rule = old->rule};
         }
+        states[count].due_ms = 0; /* a continuous query may have been created again */
         states[count++].rule = r;
     }
     for (size_t i = 0; i < s->count; i++) {

@@ -55,6 +55,7 @@ const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms,
     for (size_t i = 0; i < s->count && s->running_count < SCHEDULER_RUNNING_MAX; i++) {
         struct scheduled_job *job = &s->jobs[i];
         if (job->due_ms <= now_ms && (next == NULL || job->due_ms < next->due_ms) &&
+            !(job->catches_up && s->is_catching_up) &&
             find_running(s, job->key) == s->running_count) {
             next = job;
         }
@@ -65,6 +66,12 @@ const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms,
     int64_t late_ms = now_ms - next->due_ms;
     uint64_t missed = next->due_ms != 0 ? (uint64_t)(late_ms / next->every_ms) : 0;
     int64_t shift_ms = (int64_t)(next->key % (uint64_t)next->every_ms);
+    if (next->catches_up) {
+        missed = 0;
+        shift_ms = 0;
+        s->is_catching_up = true;
+        s->catching_key = next->key;
+    }
     *time_ms = late_ms < PUNCTUAL_MS && missed == 0 ? next->due_ms : now_ms;
     next->due_ms = now_ms + next->every_ms - (now_ms + shift_ms) % next->every_ms;
     next->missed_count += missed;
@@ -77,6 +84,7 @@ void scheduler_finish(struct scheduler *s, uint64_t key)
 {
     size_t i = find_running(s, key);
     CHECK(i < s->running_count);
+    s->is_catching_up &= key != s->catching_key;
     s->running[i] = s->running[--s->running_count];
 }
 

@@ -16,6 +16,9 @@ enum { SCHEDULER_RUNNING_MAX = 2 };
 struct scheduled_job {
     uint64_t key; /* a hash that identifies the job */
     int64_t every_ms;
+    /* The job makes up for missed runs itself, which may take long. So only one such job runs at a
+     * time. Its times are not shifted. */
+    bool catches_up;
     size_t first, count; /* for the owner */
     int64_t due_ms;      /* 0: at once */
     uint64_t missed_count;
@@ -27,6 +30,8 @@ struct scheduler {
     size_t count;
     uint64_t running[SCHEDULER_RUNNING_MAX]; /* keys */
     size_t running_count;
+    bool is_catching_up; /* such a job runs, and has the following key */
+    uint64_t catching_key;
     uint64_t missed_count;
 };
 

@@ -3,9 +3,11 @@
 #include "base/hash.h"
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
+#include "influxql/influxql_hooks.h"
 #include "node/alerts/alert_report.h"
 #include "node/alerts/alerting_parts.h"
 #include "node/alerts/notification.h"
+#include "node/ingest/ingest.h"
 #include "node/rules/rule_statements.h"
 #include "node/rules/rule_syntax.h"
 #include "sql/access/sql_rights.h"
@@ -84,6 +86,28 @@ static void run_rules(struct sql_execution *x)
         struct sql_list rows = alert_report_ask(x, REPORT_RULES);
         for (size_t i = 0; i < rules.count && sql_continue(x->context); i++) {
             add_rule(x, rules.items[i], alert_report_of_rule(rows, rules.items[i]));
+        }
+    }
+    rule_list_deinit(&rules);
+}
+
+static void list_continuous(struct sql_execution *x, const char *database, struct sql_list *out)
+{
+    struct rule_list rules = {0};
+    struct sql_list rows = {0};
+    if (rule_store_list(x->context, database, &rules) && rules.count > 0) {
+        rows = alert_report_ask_about(x, REPORT_RULES, database);
+    }
+    for (size_t i = 0; i < rules.count && sql_continue(x->context); i++) {
+        const struct rule *r = rules.items[i];
+        if (r->is_continuous) {
+            struct bytes trouble =
+                r->is_paused ? bytes_str("it is paused") : alert_report_of_rule(rows, r).remark;
+            struct influxql_listed_query *q = sql_new(x->arena, 1, sizeof *q);
+            q->name = sql_string(x->arena, bytes_str(r->name));
+            q->body = sql_string(x->arena, bytes_str(r->query));
+            q->trouble = trouble.size > 0 ? sql_string(x->arena, trouble) : NULL;
+            sql_list_add(x->arena, out, q);
         }
     }
     rule_list_deinit(&rules);
@@ -232,5 +256,7 @@ void alerting_register_sql(void)
                                                      SQL_VOLATILE | SQL_EFFECTS | SQL_USES_SESSION};
     static const struct sql_function_set functions = {&function, 1};
     sql_rule_hooks_register(&hooks);
+    influxql_hooks_register(
+        &(struct influxql_hooks){ingest_lines_for_session, list_continuous, rule_store_forget});
     sql_function_set_register(&functions);
 }

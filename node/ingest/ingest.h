@@ -16,6 +16,7 @@ enum { INGEST_BODY_SIZE_MAX = SERVICE_BATCH_SIZE_MAX };
 enum { INGEST_PREVIEW_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX };
 
 struct http_stream;
+struct influxql_written;
 struct ingest_request;
 struct json_request;
 
@@ -106,6 +107,12 @@ void ingest_start(struct service *s, const struct ingest_request *request);
 struct ingest_request *ingest_request_of(struct call *c);
 /* Continues a request after gate(), which may have changed its source and text. */
 void ingest_resume(struct call *c);
+
+extern const struct ingest_protocol ingest_lines_protocol;
+/* The hook write() of influxql/influxql_hooks.h. It runs on the thread of a SQL session. */
+MUST_CHECK enum err_code ingest_lines_for_session(const struct sql_backend *b, const char *database,
+                                                  struct bytes lines, struct influxql_written *sum,
+                                                  struct err *e);
 
 /* --- helpers for the protocol handlers --- */
 

@@ -219,7 +219,7 @@ static enum err_code parse(struct ingest_records *r, const struct ingest_request
     return ERR_OK;
 }
 
-static const struct ingest_protocol protocol = {
+const struct ingest_protocol ingest_lines_protocol = {
     .route = route, .check_rights = check_rights, .parse = parse, .answer = answer, .fail = fail};
 
 /* --- requests --- */
@@ -244,7 +244,7 @@ static struct policy_link address_of(struct http_request *r)
 static enum err_code make_request(struct service *s, struct bytes precision,
                                   struct ingest_request *r, struct err *e)
 {
-    r->protocol = &protocol;
+    r->protocol = &ingest_lines_protocol;
     if (r->now_ns == 0) {
         r->now_ns = io_wall_us(s->io) * 1000;
     }

@@ -7,7 +7,7 @@
 #include "base/hash.h"
 
 enum { VERSION = 1 };
-enum { RECORDS = 1, IS_PROMQL = 2, IS_PAUSED = 4 };
+enum { RECORDS = 1, IS_PROMQL = 2, IS_PAUSED = 4, IS_CONTINUOUS = 8 };
 
 void rule_encode(const struct rule *r, struct buf *out)
 {
@@ -21,8 +21,9 @@ void rule_encode(const struct rule *r, struct buf *out)
                                 (uint64_t)r->offset_ms};
     const char *const texts[] = {r->database, r->file, r->group, r->name, r->receivers, r->query};
     buf_put_u8(out, VERSION);
-    buf_put_u8(out, (uint8_t)((r->records ? RECORDS : 0) | (r->is_promql ? IS_PROMQL : 0) |
-                              (r->is_paused ? IS_PAUSED : 0)));
+    buf_put_u8(out,
+               (uint8_t)((r->records ? RECORDS : 0) | (r->is_promql ? IS_PROMQL : 0) |
+                         (r->is_paused ? IS_PAUSED : 0) | (r->is_continuous ? IS_CONTINUOUS : 0)));
     for (size_t i = 0; i < SQL_COUNT(numbers); i++) {
         buf_put_varint(out, numbers[i]);
     }
@@ -55,6 +56,7 @@ struct rule *rule_decode(struct bytes encoded)
     r->records = (flags & RECORDS) != 0;
     r->is_promql = (flags & IS_PROMQL) != 0;
     r->is_paused = (flags & IS_PAUSED) != 0;
+    r->is_continuous = (flags & IS_CONTINUOUS) != 0;
     r->id = cursor_varint(&in);
     r->author = cursor_varint(&in);
     r->position = cursor_varint(&in);

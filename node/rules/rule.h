@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The definition of an alerting or a recording rule.
+/* The definition of an alerting rule, a recording rule or a continuous query.
  *
  *   encoded:  version u8 | flags u8 | id, author, position, limit, four durations: varints
  *             | database, file, group, name, receivers, query: blobs that end with a zero byte
@@ -21,6 +21,7 @@ enum {
     RULE_RECORDED_SIZE_MAX = 32 * LIMIT_MIB, /* the series of one run */
     RULE_EVERY_MS_MIN = 100,
     RULE_EVERY_MS = 60 * 1000,
+    RULE_CONTINUOUS_EVERY_MS_MIN = 1000,
     RULE_OFFSET_MS = 30 * 1000,
 };
 
@@ -31,6 +32,9 @@ struct rule {
     uint64_t limit;    /* of a run's alerts or series; 0: the default */
     int64_t every_ms, for_ms, keep_ms, offset_ms;
     bool records, is_promql, is_paused;
+    /* A continuous query. Those of a database form the group "" of the file "". Their positions
+     * start at 1, and rise in the order of creation. */
+    bool is_continuous;
     const char *database;
     const char *file; /* "": made by CREATE ALERT, and the group has the rule's name */
     const char *group;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CREATE, ALTER and DROP ALERT, and CREATE and DROP RULES. */
+/* CREATE, ALTER and DROP ALERT, and CREATE and DROP of RULES and of a CONTINUOUS QUERY. */
 #include "node/rules/rule_statements.h"
 
 #include "base/hash.h"
 #include "base/text/quote.h"
+#include "influxql/influxql_continuous.h"
 #include "node/rules/alert_template.h"
 #include "node/rules/rule_query.h"
 #include "node/rules/rule_store.h"
@@ -24,7 +25,8 @@ enum { ATTEMPTS_MAX = 5, QUOTED_SIZE_MAX = 100, RULES_NAMED_MAX = 10 };
 /* The rules that ALTER or DROP names. */
 struct target {
     const char *name;
-    bool is_file, if_exists, pauses;
+    const char *database; /* NULL: that of the session */
+    bool is_file, is_continuous, if_exists, pauses;
 };
 
 /* One transaction on the rules of a database. */
@@ -61,8 +63,9 @@ bool rule_fail_receiver(struct sql_context *c, struct bytes name)
     return false;
 }
 
-static bool may_edit(struct sql_execution *x)
+static bool may_edit(const struct edit *e)
 {
+    struct sql_execution *x = e->x;
     struct sql_context *c = x->context;
     if (sql_transaction_status(x->transaction) != 'I') {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block",
@@ -73,8 +76,13 @@ static bool may_edit(struct sql_execution *x)
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "rules need cluster version 5");
         sql_hint(c, "Run 'tidemark upgrade finalize'.");
     }
-    return !sql_failed(c) && sql_need_database(x, c->settings->database) &&
+    return !sql_failed(c) && sql_need_database(x, e->database) &&
            sql_transaction_forbid_rerun(x->transaction, c);
+}
+
+static const char *database_of(const struct sql_execution *x, const char *named)
+{
+    return named != NULL ? named : x->context->settings->database;
 }
 
 static void attempt(struct edit *e)
@@ -113,11 +121,12 @@ static bool commit(struct edit *e)
     return !sql_failed(e->x->context);
 }
 
-static void log_change(struct sql_execution *x, const char *name)
+static void log_change(const struct edit *e, const char *name)
 {
+    struct sql_execution *x = e->x;
     const struct sql_settings *s = x->context->settings;
     struct buf text = {0};
-    quote_put_logged(&text, bytes_str(sql_printf(x->arena, "%s %s.%s by %s", x->tag, s->database,
+    quote_put_logged(&text, bytes_str(sql_printf(x->arena, "%s %s.%s by %s", x->tag, e->database,
                                                  name, s->user)));
     log_info(x->backend->log, "alerts", "rules-changed", "change=\"%s\"",
              sql_keep_buf(x->arena, &text));
@@ -307,7 +316,7 @@ static void run_create(struct sql_execution *x)
     const struct rule_script *s = x->tree;
     struct edit e = {.x = x, .database = x->context->settings->database, .apply = apply_create};
     struct tsdb_view *view =
-        may_edit(x) ? sql_transaction_view(x->transaction, x->context, false) : NULL;
+        may_edit(&e) ? sql_transaction_view(x->transaction, x->context, false) : NULL;
     if (view == NULL) {
         return;
     }
@@ -318,7 +327,7 @@ static void run_create(struct sql_execution *x)
     sql_transaction_release(x->transaction, view);
     if (!sql_failed(x->context) && !s->is_dry_run && commit(&e)) {
         const struct rule *alert = s->file[0] == '\0' ? s->rules.items[0] : NULL;
-        log_change(x, alert != NULL ? alert->name : s->file);
+        log_change(&e, alert != NULL ? alert->name : s->file);
         if (alert != NULL && !is_imported(x)) {
             NOTE(x, "%zu %s now%s", count, count == 1 ? "row matches" : "rows match",
                  alert->receivers[0] == '\0' ? "; without NOTIFY, this alert sends no messages"
@@ -352,6 +361,109 @@ static void *parse_replacing_file(struct sql_parser *p)
     return s;
 }
 
+/* --- CREATE CONTINUOUS QUERY --- */
+
+struct continuous_check {
+    struct rule *rule;
+    struct influxql_run run;
+};
+
+static void plan_continuous(void *check)
+{
+    struct continuous_check *k = check;
+    const struct influxql_plan *plan = influxql_continuous_plan(&k->run, k->rule->query);
+    if (plan != NULL) {
+        int64_t every_ms = influxql_continuous_period(plan) / 1000000;
+        k->rule->every_ms =
+            every_ms > RULE_CONTINUOUS_EVERY_MS_MIN ? every_ms : RULE_CONTINUOUS_EVERY_MS_MIN;
+        (void)influxql_into_database(&k->run, plan);
+    }
+}
+
+static void check_continuous(struct sql_execution *x, struct rule *r)
+{
+    struct sql_context c;
+    struct sql_arena arena = {.context = &c};
+    struct continuous_check k = {r, {.context = &c, .arena = &arena, .database = r->database}};
+    sql_context_init(&c, x->context->settings, x->context->catalog);
+    (void)sql_guard_run(&c, plan_continuous, &k);
+    const char *target = k.run.statement != NULL ? k.run.statement->target->database : NULL;
+    if (is_imported(x) && target != NULL && strcmp(target, r->database) != 0) {
+        /* A copy under another name must not write into its original. */
+        r->is_paused = true;
+        WARN(x,
+             "continuous query \"%s\" is paused, because it writes into database \"%s\"; replace "
+             "it, or run ALTER ALERT ... RESUME",
+             r->name, target);
+    } else if (sql_failed(&c) && is_imported(x)) {
+        WARN(x, "continuous query \"%s\" will fail: %s", r->name, c.error.message);
+    } else if (sql_failed(&c)) {
+        sql_fail(x->context, c.error.state, "continuous query \"%s\": %s", r->name,
+                 c.error.message);
+    }
+    sql_arena_deinit(&arena);
+    sql_context_deinit(&c);
+}
+
+/* As in InfluxDB, a script may create the same query again. */
+static void apply_continuous(struct edit *e)
+{
+    const struct rule_script *s = e->x->tree;
+    struct rule *r = e->added.items[0];
+    const struct rule *old = find(&e->stored, r->id);
+    if (old != NULL && !s->replaces) {
+        if (strcmp(old->query, r->query) != 0) {
+            sql_fail(e->x->context, SQLSTATE_DUPLICATE_OBJECT,
+                     "continuous query already exists: %s", r->name);
+            sql_hint(e->x->context, "Use CREATE OR REPLACE, which keeps its place and progress.");
+        }
+        return;
+    }
+    r->position = old != NULL ? old->position : 1;
+    for (size_t i = 0; old == NULL && i < e->stored.count; i++) {
+        if (e->stored.items[i]->is_continuous) {
+            r->position = e->stored.items[i]->position + 1;
+        }
+    }
+    apply_create(e);
+    rule_store_start_progress(&e->store, r->id,
+                              (int64_t)sql_time_nanos(e->x->context->settings->now));
+}
+
+static void run_continuous(struct sql_execution *x)
+{
+    const struct rule_script *s = x->tree;
+    struct rule r = *(const struct rule *)s->rules.items[0];
+    struct edit e = {.x = x,
+                     .database = database_of(x, is_imported(x) ? NULL : r.database),
+                     .apply = apply_continuous};
+    /* may_edit() can create the default database, which the plan must find. */
+    if (!may_edit(&e) || sql_execution_newest_catalog(x, false) == NULL) {
+        return;
+    }
+    r.database = e.database;
+    r.author = x->context->settings->actor.user;
+    r.id = choose_id(&r, &e.added);
+    check_continuous(x, &r);
+    add_encoded(&e, &r);
+    if (!sql_failed(x->context) && commit(&e)) {
+        log_change(&e, r.name);
+    }
+    rule_list_deinit(&e.added);
+}
+
+static void *parse_continuous(struct sql_parser *p)
+{
+    return rule_parse_continuous(p);
+}
+
+static void *parse_replacing_continuous(struct sql_parser *p)
+{
+    struct rule_script *s = rule_parse_continuous(p);
+    s->replaces = true;
+    return s;
+}
+
 /* --- ALTER and DROP --- */
 
 static void *parse_target(struct sql_parser *p)
@@ -366,6 +478,14 @@ static void *parse_file_target(struct sql_parser *p)
 {
     struct target *t = parse_target(p);
     t->is_file = true;
+    return t;
+}
+
+static void *parse_continuous_target(struct sql_parser *p)
+{
+    struct target *t = parse_target(p);
+    t->is_continuous = true;
+    t->database = sql_accept(p, "on") ? rule_parse_name(p) : NULL;
     return t;
 }
 
@@ -385,6 +505,7 @@ static void report_missing(struct sql_execution *x)
 {
     const struct target *t = x->tree;
     const char *noun = t->is_file ? "rule file" : "alert";
+    noun = t->is_continuous ? "continuous query" : noun;
     if (t->if_exists) {
         NOTE(x, "%s \"%s\" does not exist, skipping", noun, t->name);
     } else {
@@ -418,7 +539,8 @@ static void apply_drop(struct edit *e)
     bool is_found = false;
     for (size_t i = 0; i < e->stored.count; i++) {
         const struct rule *r = e->stored.items[i];
-        if (strcmp(t->is_file ? r->file : r->name, t->name) != 0) {
+        if (strcmp(t->is_file ? r->file : r->name, t->name) != 0 ||
+            r->is_continuous != t->is_continuous) {
             continue;
         }
         file = r->file;
@@ -439,9 +561,10 @@ static void apply_drop(struct edit *e)
 
 static void edit_target(struct sql_execution *x, void (*apply)(struct edit *e))
 {
-    struct edit e = {.x = x, .database = x->context->settings->database, .apply = apply};
-    if (may_edit(x) && commit(&e)) {
-        log_change(x, ((const struct target *)x->tree)->name);
+    const struct target *t = x->tree;
+    struct edit e = {.x = x, .database = database_of(x, t->database), .apply = apply};
+    if (may_edit(&e) && commit(&e)) {
+        log_change(&e, t->name);
     }
 }
 
@@ -465,6 +588,12 @@ static const struct sql_statement_kind kinds[] = {
     {"alter alert", "ALTER ALERT", SQL_STATEMENT_WRITES, parse_alter, NULL, run_alter},
     {"drop alert", "DROP ALERT", SQL_STATEMENT_WRITES, parse_target, NULL, run_drop},
     {"drop rules", "DROP RULES", SQL_STATEMENT_WRITES, parse_file_target, NULL, run_drop},
+    {"create continuous query", "CREATE CONTINUOUS QUERY", SQL_STATEMENT_WRITES, parse_continuous,
+     NULL, run_continuous},
+    {"create or replace continuous query", "CREATE CONTINUOUS QUERY", SQL_STATEMENT_WRITES,
+     parse_replacing_continuous, NULL, run_continuous},
+    {"drop continuous query", "DROP CONTINUOUS QUERY", SQL_STATEMENT_WRITES,
+     parse_continuous_target, NULL, run_drop},
 };
 const struct sql_statement_set rule_statements = {kinds, SQL_COUNT(kinds)};
 

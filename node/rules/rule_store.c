@@ -13,6 +13,7 @@
 #define RULES DATABASE ".public.rules"
 #define ALERTS DATABASE ".public.alerts"
 #define MARKS DATABASE ".public.marks"
+#define PROGRESS DATABASE ".public.progress"
 #define OR_REPLACE " ON CONFLICT (id) DO UPDATE SET data = excluded.data;"
 
 static void keep_error(struct sql_error *error, const char *state, const char *message)
@@ -150,6 +151,8 @@ void rule_store_create(struct rule_store *s)
                  " (id int8 PRIMARY KEY, db bytea NOT NULL, data bytea NOT NULL)");
     (void)run(s,
               "CREATE TABLE IF NOT EXISTS " ALERTS " (id int8 PRIMARY KEY, data bytea NOT NULL)");
+    (void)run(s, "CREATE TABLE IF NOT EXISTS " PROGRESS
+                 " (id int8 PRIMARY KEY, last_ns int8 NOT NULL, due_ns int8 NOT NULL)");
     (void)run(
         s,
         "CREATE TABLE IF NOT EXISTS " MARKS
@@ -243,6 +246,7 @@ void rule_store_put_rule(struct rule_store *s, const struct rule *r)
 void rule_store_delete_rule(struct rule_store *s, uint64_t id)
 {
     buf_printf(&s->changes, "DELETE FROM " RULES " WHERE id = %" PRIu64 ";", id);
+    buf_printf(&s->changes, "DELETE FROM " PROGRESS " WHERE id = %" PRIu64 ";", id);
 }
 
 void rule_store_put_alerts(struct rule_store *s, struct bytes changes, struct rule_store_mark mark)
@@ -276,4 +280,67 @@ void rule_store_put_alerts(struct rule_store *s, struct bytes changes, struct ru
 void rule_store_commit(struct rule_store *s)
 {
     (void)run(s, "COMMIT");
+}
+
+void rule_store_forget(const struct sql_backend *b, const char *database)
+{
+    struct catalog *c = b->catalog(b->self);
+    bool exists = rule_store_exists(c);
+    catalog_unref(c);
+    if (!exists) {
+        return;
+    }
+    struct rule_store s;
+    struct rule_list rules = {0};
+    rule_store_open(&s, b);
+    (void)rule_store_begin(&s, STORE_RULES);
+    rule_store_read_rules(&s, database, &rules);
+    for (size_t i = 0; i < rules.count; i++) {
+        rule_store_delete_rule(&s, rules.items[i]->id);
+    }
+    c = b->catalog(b->self); /* another client may have created the database and its rules again */
+    if (rules.count > 0 && !catalog_has_database(c, bytes_str(database))) {
+        rule_store_commit(&s);
+    }
+    catalog_unref(c);
+    rule_store_close(&s);
+    rule_list_deinit(&rules);
+}
+
+void rule_store_start_progress(struct rule_store *s, uint64_t id, int64_t now_ns)
+{
+    buf_printf(&s->changes, "INSERT INTO " PROGRESS " AS p VALUES (%" PRIu64 ", 0, %" PRId64 ")",
+               id, now_ns);
+    (void)run(s, " ON CONFLICT (id) DO UPDATE SET due_ns = least(p.due_ns, excluded.due_ns)");
+}
+
+struct rule_progress rule_store_read_progress(struct rule_store *s, uint64_t id)
+{
+    buf_printf(&s->changes, "SELECT last_ns, due_ns FROM " PROGRESS " WHERE id = %" PRIu64, id);
+    struct cursor rows = run(s, "");
+    struct rule_progress p = {.last_ns = (int64_t)cursor_u64(&rows)};
+    p.due_ns = rows.bad ? INT64_MAX : (int64_t)cursor_u64(&rows);
+    return p;
+}
+
+bool rule_store_advance(struct rule_store *s, struct rule *const *rules, size_t count,
+                        int64_t due_ns, struct rule_progress reached)
+{
+    CHECK(count > 0);
+    /* The condition keeps a deposed leader from undoing the return to an earlier time. */
+    buf_printf(&s->changes,
+               "BEGIN; UPDATE " PROGRESS " SET last_ns = %" PRId64 ", due_ns = %" PRId64
+               " WHERE id = %" PRIu64 " AND due_ns >= %" PRId64 ";",
+               reached.last_ns, reached.due_ns, rules[0]->id, due_ns);
+    if (count > 1) {
+        buf_printf(&s->changes,
+                   "UPDATE " PROGRESS " SET last_ns = %" PRId64 ", due_ns = %" PRId64
+                   " WHERE last_ns >= %" PRId64 " AND id IN (",
+                   due_ns - 1, due_ns, due_ns);
+    }
+    for (size_t i = 1; i < count; i++) {
+        buf_printf(&s->changes, "%" PRIu64 "%s", rules[i]->id,
+                   i + 1 < count ? "," : ") RETURNING id;");
+    }
+    return run(s, "COMMIT").size > 0;
 }

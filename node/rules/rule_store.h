@@ -4,8 +4,9 @@
  *   rules  (id, db, data)                 rule.h
  *   alerts (id, data)                     node/alerts/alert_ledger.h
  *   marks  (id, serial, owner, beat_ms)   one row for each of those tables
+ *   progress (id, last_ns, due_ns)        one row for each continuous query
  *
- * Every transaction first raises the serial of the table that it changes, and so locks that table.
+ * A transaction on rules or alerts first raises the serial of that table, and so locks it.
  *
  * A store is a SQL session of the node itself, on the thread and the connection of another session
  * or a task. The caller checks the user's rights. The first error stays in 'error', and later calls
@@ -24,6 +25,11 @@ struct rule_store_mark {
     uint64_t serial;
     uint64_t owner;  /* the runner that changed the alerts last */
     int64_t beat_ms; /* when it did; 0: no rule was running */
+};
+
+/* As struct influxql_progress. */
+struct rule_progress {
+    int64_t last_ns, due_ns;
 };
 
 struct rule_store {
@@ -70,5 +76,19 @@ void rule_store_delete_rule(struct rule_store *s, uint64_t id);
 /* 'changes' has an id as a u64 and a blob for each alert. An empty blob deletes it. */
 void rule_store_put_alerts(struct rule_store *s, struct bytes changes, struct rule_store_mark mark);
 void rule_store_commit(struct rule_store *s);
+
+/* Deletes the rules of a dropped database. After a failure, the leader deletes them. */
+void rule_store_forget(const struct sql_backend *b, const char *database);
+
+/* --- the progress of continuous queries --- */
+
+/* In the transaction that stores a query: makes it due at 'now_ns' at the latest. */
+void rule_store_start_progress(struct rule_store *s, uint64_t id, int64_t now_ns);
+/* A query that was dropped is never due. */
+struct rule_progress rule_store_read_progress(struct rule_store *s, uint64_t id);
+/* Commits that rules[0] has done its runs from 'due_ns' on. The other rules may read its results,
+ * so those that have run since that time go back to it. Returns whether any did. */
+bool rule_store_advance(struct rule_store *s, struct rule *const *rules, size_t count,
+                        int64_t due_ns, struct rule_progress reached);
 
 #endif

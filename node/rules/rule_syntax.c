@@ -231,6 +231,26 @@ struct rule_script *rule_parse_file(struct sql_parser *p)
     return s;
 }
 
+struct rule_script *rule_parse_continuous(struct sql_parser *p)
+{
+    struct rule_script *s = sql_new(p->arena, 1, sizeof *s);
+    struct rule *r = sql_new(p->arena, 1, sizeof *r);
+    s->file = r->file = r->group = r->receivers = "";
+    r->is_continuous = true;
+    r->every_ms = RULE_EVERY_MS;
+    r->name = rule_parse_name(p);
+    r->database = sql_accept(p, "on") ? rule_parse_name(p) : NULL;
+    r->is_paused = sql_accept(p, "paused");
+    if (!sql_accept(p, "as")) {
+        sql_syntax_error(p);
+        sql_hint(p->arena->context,
+                 "In SQL, the InfluxQL is a string: AS $$BEGIN SELECT ... END$$.");
+    }
+    r->query = sql_parse_string(p);
+    sql_list_add(p->arena, &s->rules, r);
+    return s;
+}
+
 /* --- printing --- */
 
 static void print_name(const char *before, struct bytes name, struct buf *out)
@@ -259,6 +279,12 @@ static void print_pairs(const char *before, struct bytes pairs, struct buf *out)
 
 void rule_print(const struct rule *r, struct buf *out)
 {
+    if (r->is_continuous) {
+        print_name("CONTINUOUS QUERY ", bytes_str(r->name), out);
+        buf_printf(out, "%s AS ", r->is_paused ? " PAUSED" : "");
+        quote_put(out, bytes_str(r->query), '\'', '\'');
+        return;
+    }
     print_name(r->records ? "RECORD " : "ALERT ", bytes_str(r->name), out);
     print_duration("EVERY", r->every_ms, r->file[0] == '\0' ? RULE_EVERY_MS : r->every_ms, out);
     print_duration("FOR", r->for_ms, 0, out);

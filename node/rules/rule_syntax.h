@@ -16,6 +16,8 @@ struct rule_script {
 /* These parse what follows the words ALERT and RULES. */
 struct rule_script *rule_parse_alert(struct sql_parser *p);
 struct rule_script *rule_parse_file(struct sql_parser *p);
+/* The database of its one rule is NULL without ON. */
+struct rule_script *rule_parse_continuous(struct sql_parser *p);
 /* Parses an identifier or a string. */
 const char *rule_parse_name(struct sql_parser *p);
 

@@ -46,3 +46,22 @@ TEST(scheduler, two_jobs_run_at_once_and_the_third_comes_next)
     EXPECT_UINT(s.running[1], 120);
     scheduler_set(&s, NULL, 0);
 }
+
+TEST(scheduler, jobs_that_catch_up_take_turns_and_miss_nothing)
+{
+    struct scheduler s = {0};
+    set_jobs(&s, 3);
+    s.jobs[0].catches_up = s.jobs[1].catches_up = true;
+    EXPECT_INT(start(&s, 5030), 5030);
+    EXPECT_INT(start(&s, 5030), 5030);
+    scheduler_finish(&s, 120);
+    EXPECT_INT(start(&s, 5030), 0);
+    scheduler_finish(&s, 100);
+    EXPECT_INT(start(&s, 5040), 5040);
+    EXPECT_INT(s.jobs[1].due_ms, 5100);
+    scheduler_finish(&s, 110);
+    s.jobs[2].due_ms = INT64_MAX;
+    EXPECT_INT(start(&s, 9000), 9000);
+    EXPECT_UINT(s.missed_count, 0);
+    scheduler_set(&s, NULL, 0);
+}

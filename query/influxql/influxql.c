@@ -2,11 +2,13 @@
 /* Runs the statements of an InfluxQL request, and chooses the HTTP status of the response. */
 #include "influxql/influxql.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/text/digits.h"
 #include "influxql/influx_plan.h"
 #include "influxql/influxql_answer.h"
+#include "influxql/influxql_continuous.h"
 #include "influxql/influxql_history.h"
 #include "influxql/influxql_select.h"
 #include "sql/core/sql_guard.h"
@@ -24,7 +26,7 @@ enum {
 
 struct request {
     struct sql_language_call *call;
-    /* Owns the memory of the syntax trees and of the SQL in 'deletes'. */
+    /* Owns the memory of the syntax trees and of the SQL in 'changes'. */
     struct sql_context context;
     struct sql_arena arena;
     struct sql_list statements;
@@ -34,8 +36,9 @@ struct request {
 
     /* State of the running statement: */
     const struct influxql_statement *statement;
-    struct sql_list deletes; /* texts of the SQL statements that perform its deletes */
+    struct sql_list changes; /* texts of the SQL statements that perform it */
     struct write_losses losses;
+    struct influxql_written written; /* by SELECT INTO */
     char warning[MESSAGE_SIZE];
 };
 
@@ -47,6 +50,14 @@ struct writer {
 };
 
 /* --- one statement --- */
+
+static void add_warning(struct request *r, const char *text)
+{
+    size_t size = strlen(r->warning);
+    r->answer.only_informs &= text[0] == '\0';
+    (void)snprintf(r->warning + size, sizeof r->warning - size, "%s%s",
+                   size > 0 && text[0] != '\0' ? " " : "", text);
+}
 
 static void write_series(void *writer, const struct bytes *tags)
 {
@@ -96,6 +107,33 @@ static void run_select(struct influxql_run *run, struct influxql_answer *answer)
     }
 }
 
+static bool stores_result(const struct influxql_statement *s)
+{
+    return s->target != NULL && !s->explains;
+}
+
+static void run_into(struct influxql_run *run, struct request *r)
+{
+    struct influxql_heading heading = {.name = "result", .time_name = "time"};
+    influxql_into_run(run, &r->written);
+    r->losses = r->written.losses;
+    const struct influxql_value count = influxql_integer((int64_t)r->written.stored_count);
+    sql_names_add(run->arena, &heading.columns, "written");
+    influxql_answer_series(&r->answer, &heading);
+    influxql_answer_row(&r->answer, 0, &count);
+}
+
+static void run_on_continuous(struct sql_execution *x, struct request *r)
+{
+    if (influxql_hooks()->list == NULL) {
+        sql_fail(x->context, SQLSTATE_FEATURE_NOT_SUPPORTED, "continuous queries need a node");
+    } else if (r->statement->kind == INFLUXQL_SHOW_CONTINUOUS) {
+        add_warning(r, influxql_continuous_show(x, &r->answer));
+    } else {
+        sql_list_add(&r->arena, &r->changes, influxql_continuous_sql(&r->arena, r->statement));
+    }
+}
+
 static void run_with_view(struct sql_execution *x, void *request)
 {
     struct request *r = request;
@@ -105,10 +143,17 @@ static void run_with_view(struct sql_execution *x, void *request)
                                .database = sql_language_parameter(r->call, "db"),
                                .policy = sql_language_parameter(r->call, "rp"),
                                .statement = r->statement};
-    if (r->statement->kind == INFLUXQL_SELECT) {
+    if (stores_result(r->statement)) {
+        if (sql_execution_may_write(x)) {
+            run_into(&run, r);
+        }
+    } else if (r->statement->kind == INFLUXQL_SHOW_CONTINUOUS ||
+               r->statement->kind == INFLUXQL_CHANGE_CONTINUOUS) {
+        run_on_continuous(x, r);
+    } else if (r->statement->kind == INFLUXQL_SELECT) {
         run_select(&run, &r->answer);
     } else if (influxql_deletes(r->statement->kind)) {
-        influxql_plan_deletes(&run, &r->arena, &r->deletes);
+        influxql_plan_deletes(&run, &r->arena, &r->changes);
     } else if (r->statement->kind != INFLUXQL_MANAGEMENT) {
         influxql_show(&run, &r->answer);
     }
@@ -130,32 +175,31 @@ static void describe_losses(struct sql_execution *x, void *request)
                                   &text);
         }
     }
-    (void)snprintf(r->warning, sizeof r->warning, "%s", sql_keep_buf(x->arena, &text));
+    add_warning(r, sql_keep_buf(x->arena, &text));
 }
 
-/* Runs the planned SQL deletes. Each table gets its own transaction, as each shard does in
+/* Runs the planned SQL. Each table gets its own transaction, as each shard does in
  * InfluxDB. */
-static bool run_deletes(struct request *r, struct sql_error *error)
+static bool run_changes(struct request *r, struct sql_error *error)
 {
     bool ok = true;
-    for (uint32_t i = 0; ok && i < r->deletes.count; i++) {
+    for (uint32_t i = 0; ok && i < r->changes.count; i++) {
         struct sql_list parsed = {0};
-        ok = sql_parse_statements(&r->arena, bytes_str(sql_name_at(r->deletes, i)), &parsed);
+        ok = sql_parse_statements(&r->arena, bytes_str(sql_name_at(r->changes, i)), &parsed);
         *error = r->context.error;
         ok = ok && sql_session_run_parsed(r->call->session, parsed.items[0], &r->losses, error);
         r->may_have_changed |= ok;
         if (!ok && i > 0) {
             (void)snprintf(r->warning, sizeof r->warning,
-                           "the rows of %u of %u measurements were deleted", i, r->deletes.count);
+                           "the rows of %u of %u measurements were deleted", i, r->changes.count);
         }
     }
     if (ok && write_losses_any(&r->losses)) {
-        struct sql_error ignored; /* the delete has succeeded even if building its warning fails */
-        (void)snprintf(r->warning, sizeof r->warning,
-                       "old buckets of a materialized view are affected");
-        (void)!sql_language_run(
-            r->call, &(struct sql_language_work){r->statement->text, true, describe_losses, r},
-            &ignored);
+        struct sql_error ignored; /* the change has succeeded even if building its warning fails */
+        const struct sql_language_work work = {r->statement->text, true, describe_losses, r};
+        if (!sql_language_run(r->call, &work, &ignored)) {
+            add_warning(r, "expired rows or old buckets of a materialized view are affected");
+        }
     }
     return ok;
 }
@@ -193,15 +237,34 @@ static bool run_statement(struct request *r, struct sql_error *error)
 {
     const struct influxql_answer before = r->answer;
     const struct sql_language_work work = {r->statement->text, true, run_with_view, r};
-    r->deletes = (struct sql_list){0};
+    r->changes = (struct sql_list){0};
     r->losses = (struct write_losses){0};
+    r->written = (struct influxql_written){0};
     r->warning[0] = '\0';
     CHECK(r->call->session != NULL || r->statement->management != NULL);
     if (r->call->session != NULL && !sql_language_run(r->call, &work, error)) {
         r->answer = before;
         return false;
     }
-    return r->statement->management != NULL ? run_management(r, error) : run_deletes(r, error);
+    return r->statement->management != NULL ? run_management(r, error) : run_changes(r, error);
+}
+
+/* Tells of the rows that a SELECT INTO has stored before it failed, or has replaced. */
+static void note_written(struct request *r, bool has_failed)
+{
+    char text[MESSAGE_SIZE] = "";
+    if (has_failed && r->written.stored_count > 0) {
+        (void)snprintf(text, sizeof text, "at least %" PRIu64 " rows were written",
+                       r->written.stored_count);
+    } else if (r->written.replaced_count > 0) {
+        (void)snprintf(
+            text, sizeof text,
+            "%" PRIu64
+            " rows were replaced by others of the same series and time; GROUP BY * keeps the tags",
+            r->written.replaced_count);
+    }
+    add_warning(r, text);
+    r->may_have_changed |= r->written.stored_count > 0;
 }
 
 /* --- the request --- */
@@ -292,6 +355,14 @@ static bool admit_statement(struct request *r, const struct influxql_statement *
         return admit_management(r, s->management);
     }
     r->only_lists_databases = false;
+    /* InfluxDB's Python client creates continuous queries with GET. */
+    if ((stores_result(s) || s->kind == INFLUXQL_CHANGE_CONTINUOUS) &&
+        sender != INFLUXQL_WITH_POST && sender != INFLUXQL_WITH_GET) {
+        refuse_with(r, FORBIDDEN,
+                    "SELECT INTO and changes of continuous queries are refused from a browser, and "
+                    "with HEAD: send them with curl or the influx shell");
+        return false;
+    }
     if (!influxql_deletes(s->kind) || sender == INFLUXQL_WITH_POST) {
         return true;
     }
@@ -359,6 +430,7 @@ static void run_statements(struct request *r)
                            error.hint[0] != '\0' ? ". In SQL: " : "", error.hint);
             failure = message;
         }
+        note_written(r, failure != NULL);
         if (r->call->failure.code != ERR_OK && i > 0) {
             (void)err_set(&r->call->failure, r->call->failure.code,
                           "statement %u: %s (the statements before it have run)", i + 1,

@@ -19,9 +19,7 @@ static void put(struct buf *out, const char *text)
 
 /* --- values --- */
 
-/* Whether the value is printed as null. That includes infinity and NaN, which JSON cannot
- * represent. */
-static bool is_absent(struct influxql_value v)
+bool influxql_is_absent(struct influxql_value v)
 {
     return v.type == INFLUXQL_NULL || (v.type == INFLUXQL_FLOAT && !isfinite(v.real));
 }
@@ -31,8 +29,7 @@ static bool is_printed_as_integer(struct influxql_value v)
     return v.type == INFLUXQL_FLOAT && fabs(v.real) < 1e15 && v.real == trunc(v.real);
 }
 
-/* Appends a number or a boolean as text. */
-static void put_plain(struct buf *out, struct influxql_value v)
+void influxql_put_plain(struct buf *out, struct influxql_value v)
 {
     if (v.type == INFLUXQL_BOOLEAN) {
         put(out, v.integer != 0 ? "true" : "false");
@@ -78,7 +75,7 @@ static void put_time(const struct influxql_answer *a, int64_t time)
     if (a->epoch_ns == 0 && !a->is_csv) {
         put_time_text(a->out, time, a->heading.zone);
     } else {
-        put_plain(a->out, influxql_integer(a->epoch_ns > 1 ? time / a->epoch_ns : time));
+        influxql_put_plain(a->out, influxql_integer(a->epoch_ns > 1 ? time / a->epoch_ns : time));
     }
 }
 
@@ -163,8 +160,8 @@ static void put_csv_row(struct influxql_answer *a, int64_t time,
         put(a->out, ",");
         if (values[i].type == INFLUXQL_STRING) {
             put_cell(a->out, *values[i].text);
-        } else if (!is_absent(values[i])) {
-            put_plain(a->out, values[i]);
+        } else if (!influxql_is_absent(values[i])) {
+            influxql_put_plain(a->out, values[i]);
         }
     }
     put(a->out, "\n");
@@ -234,10 +231,10 @@ static void put_json_row(struct influxql_answer *a, int64_t time,
     for (uint32_t i = 0; i < a->heading.columns.count; i++) {
         if (values[i].type == INFLUXQL_STRING) {
             json_text_put(out, *values[i].text);
-        } else if (is_absent(values[i])) {
+        } else if (influxql_is_absent(values[i])) {
             put(out, "null");
         } else {
-            put_plain(out, values[i]);
+            influxql_put_plain(out, values[i]);
             if (a->marks_floats && is_printed_as_integer(values[i])) {
                 put(out, ".0");
             }

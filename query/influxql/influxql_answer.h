@@ -53,6 +53,12 @@ void influxql_answer_refusal(const struct influxql_answer *a, const char *messag
 /* Lays out compact JSON with a line for each item. */
 void influxql_answer_indent(struct buf *json);
 
+/* Whether the value is printed as null. That includes infinity and NaN, which JSON and line protocol
+ * cannot represent. */
+bool influxql_is_absent(struct influxql_value v);
+/* Appends a number or a boolean as text. */
+void influxql_put_plain(struct buf *out, struct influxql_value v);
+
 /* Append parts of a series key, as in line protocol. influxql_put_key_part() escapes the characters
  * in 'special'. influxql_put_tags() omits empty tags, and puts a comma before each tag unless the
  * buffer is empty. */

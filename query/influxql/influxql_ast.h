@@ -153,6 +153,8 @@ enum influxql_statement_kind {
     INFLUXQL_DELETE,
     INFLUXQL_DROP_SERIES,
     INFLUXQL_DROP_MEASUREMENT,
+    INFLUXQL_SHOW_CONTINUOUS,
+    INFLUXQL_CHANGE_CONTINUOUS, /* CREATE or DROP CONTINUOUS QUERY */
 };
 
 static inline bool influxql_deletes(enum influxql_statement_kind kind)
@@ -187,6 +189,12 @@ struct influxql_statement {
     const char *zone; /* may be NULL */
     bool explains;
     bool analyzes;
+    struct influxql_source *target; /* after INTO, or NULL; it has no name for :MEASUREMENT */
+    int64_t every_ns, for_ns;       /* after RESAMPLE in a continuous query; 0: not given */
+
+    /* CREATE and DROP CONTINUOUS QUERY: */
+    const char *name;
+    const char *body; /* from RESAMPLE or BEGIN on; NULL for DROP */
 
     /* SHOW: */
     struct sql_list keys; /* struct influxql_expr: the names or the pattern of WITH KEY */
@@ -199,5 +207,7 @@ struct influxql_statement {
  * values of $names, or empty. A statement that Tidemark lacks fails with 0A000. */
 MUST_CHECK bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes parameters,
                                struct sql_list *out);
+/* Parses the body of a continuous query into its SELECT. Returns NULL after an error. */
+const struct influxql_statement *influxql_parse_continuous(struct sql_arena *a, struct bytes body);
 
 #endif

@@ -194,13 +194,14 @@ static void reduce_rows(const struct influxql_select *s, const struct leaf *leaf
 
 /* --- fill and transformations --- */
 
-/* Whether fill() adds the empty buckets to the result of call 'e'. A subquery omits the buckets
- * that would be null. */
+/* Whether fill() adds the empty buckets to the result of call 'e'. A subquery and SELECT INTO
+ * omit the buckets that would be null. */
 static bool is_filled(const struct influxql_select *s, const struct influxql_expr *e)
 {
     enum influxql_fill fill = s->plan->statement->fill;
     if (e->kind != INFLUXQL_CALL || s->plan->bucket.width == 0 || fill == INFLUXQL_FILL_NONE ||
-        (fill == INFLUXQL_FILL_NULL && s->outermost != NULL)) {
+        (fill == INFLUXQL_FILL_NULL &&
+         (s->outermost != NULL || s->plan->statement->target != NULL))) {
         return false;
     }
     return influxql_is_fillable(e->function);

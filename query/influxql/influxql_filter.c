@@ -157,7 +157,8 @@ int64_t influxql_read_time(struct influxql_run *run, const struct influxql_expr 
         return read_time_text(c, *e->value.text, zone);
     }
     if (e->kind == INFLUXQL_CALL && strcmp(e->name, "now") == 0 && e->args.count == 0) {
-        return narrow_time(c, sql_time_nanos(c->settings->now));
+        run->reads_now = true;
+        return run->now != 0 ? run->now : narrow_time(c, sql_time_nanos(c->settings->now));
     }
     if (e->kind == INFLUXQL_OPERATION && (e->op == INFLUXQL_ADD || e->op == INFLUXQL_SUBTRACT ||
                                           e->op == INFLUXQL_MULTIPLY || e->op == INFLUXQL_DIVIDE)) {

@@ -3,6 +3,7 @@
 #include "influxql/influx_plan.h"
 #include "influxql/influxql.h"
 #include "influxql/influxql_answer.h"
+#include "influxql/influxql_hooks.h"
 #include "proto/command.h"
 #include "sql/session/sql_backend.h"
 #include "tsdb/catalog/policy_links.h"
@@ -92,6 +93,10 @@ enum err_code influxql_manage(const struct sql_backend *b, const struct influx_q
     *out = (struct influxql_outcome){.has_proposed = commands.size > 0};
     while (code == ERR_OK && commands.size > 0) {
         code = propose_next(b, &commands, e);
+    }
+    if (code == ERR_OK && out->has_proposed && q->statement == INFLUX_DROP_DATABASE &&
+        influxql_hooks()->forget != NULL) {
+        influxql_hooks()->forget(b, q->database);
     }
     out->warning = code == ERR_OK ? p.plan.warning : NULL;
     deinit_planned(&p);

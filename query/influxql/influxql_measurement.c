@@ -341,3 +341,22 @@ struct sql_list influxql_statement_measurements(struct influxql_run *run, unsign
     }
     return found;
 }
+
+/* In InfluxDB, a former default policy has rows of its own. Here its results would replace the rows
+ * that they are computed from, and expire with them. */
+const struct database *influxql_find_target(struct influxql_run *run,
+                                            const struct influxql_source *target)
+{
+    const struct database *d = find_database(run, target->database);
+    const struct database *holder = d != NULL ? find_policy(run, d, target->policy) : NULL;
+    if (d == NULL || sql_failed(run->context)) {
+        return NULL;
+    }
+    if (holder == d && target->policy != NULL && strcmp(target->policy, database_policy(d)) != 0) {
+        sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                 "cannot write into %.100s, which is a former name of the default policy %.60s; %s",
+                 target->policy, database_policy(d), policy_advice(d));
+        return NULL;
+    }
+    return holder != NULL ? holder : d;
+}

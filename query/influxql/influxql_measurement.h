@@ -7,6 +7,7 @@
 #include "influxql/influxql_value.h"
 #include "sql/session/sql_statement_kind.h"
 
+struct database;
 struct table;
 
 /* One running statement. All its work runs under a guard (sql_guard.h), and errors are reported
@@ -17,6 +18,8 @@ struct influxql_run {
     struct tsdb_view *view;
     const char *database; /* the request's default database; it and 'policy' may be NULL */
     const char *policy;
+    int64_t now;    /* the nanoseconds of now(); 0: the start of the transaction */
+    bool reads_now; /* set by the planner */
     const struct influxql_statement *statement;
     struct sql_list explanation; /* the output lines of EXPLAIN so far */
 };
@@ -49,6 +52,9 @@ void influxql_find_measurements(struct influxql_run *run, const struct influxql_
 /* Calls influxql_find_measurements() for all sources of the running statement, which must not be a
  * SELECT. */
 struct sql_list influxql_statement_measurements(struct influxql_run *run, unsigned rights);
+/* Returns the database that holds the target of INTO, or NULL after an error. */
+const struct database *influxql_find_target(struct influxql_run *run,
+                                            const struct influxql_source *target);
 /* Returns NULL if there is no such column. */
 const struct influxql_column *influxql_find_column(const struct influxql_measurement *m,
                                                    const char *name, bool as_tag);

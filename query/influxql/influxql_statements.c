@@ -6,16 +6,12 @@
 #include "influxql/influxql_parser.h"
 #include "proto/influx/influx_query.h"
 
-#define USE_VIEWS "create a materialized view in SQL, which queries then use by themselves"
 #define USE_SQL_USERS "manage users and their rights in SQL"
 
 static const struct {
     const char *words;
     const char *advice;
 } refusals[] = {
-    {"CREATE CONTINUOUS QUERY", USE_VIEWS},
-    {"DROP CONTINUOUS QUERY", USE_VIEWS},
-    {"SHOW CONTINUOUS QUERIES", USE_VIEWS},
     {"DROP RETENTION POLICY", "with separate_policies, drop the database that holds the policy"},
     {"CREATE USER", USE_SQL_USERS},
     {"DROP USER", USE_SQL_USERS},
@@ -57,14 +53,19 @@ static struct influxql_statement *parse_subquery(struct influxql_parser *p)
     return s;
 }
 
-/* [[database.][policy].]{name | /pattern/} */
-static void parse_measurement(struct influxql_parser *p, struct influxql_source *source)
+/* [[database.][policy].]{name | /pattern/}. A target has :MEASUREMENT in place of the pattern. */
+static void parse_measurement(struct influxql_parser *p, struct influxql_source *source,
+                              bool is_target)
 {
     for (size_t part = 0; part < 3; part++) {
         source->database = source->policy;
         source->policy = source->name;
         source->name = NULL;
-        if (influxql_parser_is_at(p, '/')) {
+        if (is_target && influx_take_symbol(&p->rest, ":")) {
+            influxql_parser_expect(p, "MEASUREMENT");
+            return;
+        }
+        if (!is_target && influxql_parser_is_at(p, '/')) {
             source->pattern = influxql_parse_operand(p)->name;
             return;
         }
@@ -83,7 +84,7 @@ static void parse_source(struct influxql_parser *p, struct influxql_statement *s
     if (s->kind == INFLUXQL_SELECT && influx_take_symbol(&p->rest, "(")) {
         source->subquery = parse_subquery(p);
     } else {
-        parse_measurement(p, source);
+        parse_measurement(p, source, false);
     }
     sql_list_add(p->arena, &s->sources, source);
 }
@@ -184,8 +185,9 @@ static void parse_select(struct influxql_parser *p, struct influxql_statement *s
         field->alias = influxql_parser_accept(p, "AS") ? influxql_parse_name(p) : NULL;
         sql_list_add(p->arena, &s->fields, field);
     } while (influx_take_symbol(&p->rest, ","));
-    if (influxql_parser_accept(p, "INTO")) {
-        refuse(p, "SELECT INTO", "use INSERT ... SELECT or a materialized view in SQL");
+    if (p->depth == 0 && influxql_parser_accept(p, "INTO")) {
+        s->target = sql_new(p->arena, 1, sizeof *s->target);
+        parse_measurement(p, s->target, true);
     }
     parse_from(p, s);
     if (s->sources.count == 0) {
@@ -208,6 +210,49 @@ static void parse_select(struct influxql_parser *p, struct influxql_statement *s
     parse_pages(p, s);
     if (influxql_parser_accept(p, "tz")) {
         parse_zone(p, s);
+    }
+}
+
+static int64_t parse_resampling(struct influxql_parser *p, const char *word)
+{
+    int64_t ns = 0;
+    if (influxql_parser_accept(p, word) && (!influx_take_duration(&p->rest, &ns) || ns <= 0)) {
+        influxql_parser_expected(p, "a duration above zero");
+    }
+    return ns;
+}
+
+static struct influxql_statement *parse_body(struct influxql_parser *p)
+{
+    struct influxql_statement *s = sql_new(p->arena, 1, sizeof *s);
+    if (influxql_parser_accept(p, "RESAMPLE")) {
+        s->every_ns = parse_resampling(p, "EVERY");
+        s->for_ns = parse_resampling(p, "FOR");
+        if (s->every_ns == 0 && s->for_ns == 0) {
+            influxql_parser_expected(p, "EVERY, FOR");
+        }
+    }
+    influxql_parser_expect(p, "BEGIN");
+    influxql_parser_expect(p, "SELECT");
+    parse_select(p, s);
+    if (s->target == NULL) {
+        influxql_parser_fail(p, SQLSTATE_SYNTAX_ERROR, "a continuous query needs INTO");
+    }
+    influxql_parser_expect(p, "END");
+    return s;
+}
+
+static void parse_continuous(struct influxql_parser *p, struct influxql_statement *s, bool creates)
+{
+    s->kind = INFLUXQL_CHANGE_CONTINUOUS;
+    s->name = influxql_parse_name(p);
+    influxql_parser_expect(p, "ON");
+    s->database = influxql_parse_name(p);
+    if (creates) {
+        struct bytes body = p->rest;
+        (void)parse_body(p);
+        body.size -= p->rest.size;
+        s->body = sql_string(p->arena, ascii_trim_spaces(body));
     }
 }
 
@@ -340,6 +385,12 @@ static void parse_statement(struct influxql_parser *p, struct influxql_statement
         parse_select(p, s);
     } else if (influxql_parser_accept(p, "SELECT")) {
         parse_select(p, s);
+    } else if (influxql_parser_accept(p, "CREATE CONTINUOUS QUERY")) {
+        parse_continuous(p, s, true);
+    } else if (influxql_parser_accept(p, "DROP CONTINUOUS QUERY")) {
+        parse_continuous(p, s, false);
+    } else if (influxql_parser_accept(p, "SHOW CONTINUOUS QUERIES")) {
+        s->kind = INFLUXQL_SHOW_CONTINUOUS;
     } else if (influxql_parser_accept(p, "SHOW SUBSCRIPTIONS")) {
         s->kind = INFLUXQL_SHOW_SUBSCRIPTIONS;
     } else if (influxql_parser_accept(p, "SHOW")) {
@@ -404,4 +455,16 @@ bool influxql_parse(struct sql_arena *a, struct bytes text, struct bytes paramet
         }
     }
     return !sql_failed(a->context);
+}
+
+const struct influxql_statement *influxql_parse_continuous(struct sql_arena *a, struct bytes body)
+{
+    struct influxql_parser p = {.arena = a, .text = body, .rest = body};
+    check_inputs(&p);
+    influx_skip_blanks(&p.rest);
+    const struct influxql_statement *s = parse_body(&p);
+    if (p.rest.size > 0) {
+        influxql_parser_expected(&p, "EOF");
+    }
+    return sql_failed(a->context) ? NULL : s;
 }

@@ -87,7 +87,8 @@ static bool classify(const struct importer *im, struct sql_parser p, struct impo
         s->role = IMPORT_CREATES_TABLE;
         return true;
     }
-    if (sql_at(&p, "create alert") || sql_at(&p, "create rules")) {
+    if (sql_at(&p, "create alert") || sql_at(&p, "create rules") ||
+        sql_at(&p, "create continuous query")) {
         s->role = IMPORT_CREATES_RULES;
         return true;
     }
