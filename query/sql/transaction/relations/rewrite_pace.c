@@ -8,7 +8,8 @@
 #include "tsdb/series/series_limits.h"
 
 enum {
-    SLICE_SHARE = 16, /* half of what is left when a limit counts as near */
+    SLICE_SHARE = 16,         /* half of what is left when a limit counts as near */
+    SLICE_SERIES_MAX = 32768, /* more could exhaust a small node within one transaction */
     POLL_MS = 50,
     WAIT_MS_MAX = 10 * 60 * 1000, /* nothing retires during a merge, which can take minutes */
 };
@@ -36,8 +37,9 @@ struct rewrite_pace rewrite_pace_of(struct sql_execution *x, const struct table 
         lower_limit(lower_limit(limits.count_max, limits.table_count_max),
                     quota_meter_of(v->catalog, bytes_str(old->database), QUOTA_SERIES).max);
     bool fits = series_usage_of(v->catalog).count + series_set_total(old->series) <= limit;
-    return (struct rewrite_pace){added->id, count_in_memory(old),
-                                 fits ? 0 : (limit + SLICE_SHARE - 1) / SLICE_SHARE};
+    fits = fits && ended_set_live_count(series_set_ended(old->series)) <= SLICE_SERIES_MAX;
+    uint64_t slice = lower_limit(SLICE_SERIES_MAX, (limit + SLICE_SHARE - 1) / SLICE_SHARE);
+    return (struct rewrite_pace){added->id, count_in_memory(old), fits ? 0 : slice};
 }
 
 static bool must_wait(const struct rewrite_pace *p, struct sql_execution *x)
