@@ -96,12 +96,16 @@ static bool parts_may_have(const struct tsdb_view *v, const struct table *store,
 static bool memory_may_have(const struct tsdb_view *v, const struct table *store, int64_t from,
                             int64_t until)
 {
-    size_t count = view_series_count(v, store);
+    size_t active = view_series_count(v, store);
+    size_t count = active + series_set_woken_count(store->series, v->index);
     bool may_have = count > SEARCHED_TWINS_MAX;
     for (size_t i = 0; i < count && !may_have; i++) {
         struct view_memory memory[VIEW_MEMORY_MAX];
         struct series_span x = {0};
-        for (size_t k = view_find_memory(v, series_set_at(store->series, i), memory); k-- > 0;) {
+        const struct series *twin = i < active
+                                        ? series_set_at(store->series, i)
+                                        : series_set_woken(store->series, i - active)->series;
+        for (size_t k = view_find_memory(v, twin, memory); k-- > 0;) {
             series_span_add_memory(&x, memory[k].rows, memory[k].index);
         }
         may_have = series_span_rows_within(&x, from, until) > 0;

@@ -4,9 +4,22 @@
 #include "tsdb/rollup/rollup_status.h"
 
 #include "base/mem.h"
+#include "tsdb/catalog/ended_set.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
+
+/* Counts the series below an id. An ended file counts once all its series are below it. */
+static size_t count_before(const struct series_set *set, uint64_t id)
+{
+    const struct ended_set *ended = series_set_ended(set);
+    size_t count = series_set_position(set, id);
+    for (size_t i = 0; ended != NULL && i < ended->count; i++) {
+        const struct ended_file *f = &ended->files[i];
+        count += f->head->bounds.id_last < id ? f->head->count - f->dead.count : 0;
+    }
+    return count;
+}
 
 /* Sums a table's extents over all parts. */
 static struct extent extent_of(const struct version *v, uint64_t table_id)
@@ -103,8 +116,8 @@ static void describe_marks(const struct version *v, const struct rollup_state *s
         out->pending_index = 0;
     }
     if (source != NULL) {
-        out->fill_done = series_set_position(source->series, unfilled);
-        out->fill_total = series_set_count(source->series);
+        out->fill_done = count_before(source->series, unfilled);
+        out->fill_total = series_set_total(source->series);
     }
 }
 
