@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
-#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/ended_scan.h"
@@ -274,23 +273,11 @@ static size_t min_count(const struct version *v)
     return (size_t)settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
 }
 
-/* Near a limit, returns the table with ended series that a rewrite copies into 't'. It is the last
- * one that the same session has closed. NULL: there is none, or no need to hurry. */
+/* Near a limit, returns the table that a rewrite copies into 't'. NULL: there is no need to hurry. */
 static const struct table *original_of(const struct retire_search *s, const struct version *v,
                                        const struct table *t)
 {
-    const struct table *found = NULL;
-    bool hurries = s->is_near_limit && t->declared.is_filling &&
-                   settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER) > 0;
-    for (size_t i = 0; hurries && i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
-        const struct table *c = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
-        if (table_is_base_table(c) && series_set_ended(c->series) != NULL &&
-            c->declared.closed_lease == t->declared.closed_lease &&
-            (found == NULL || c->declared.closed_index > found->declared.closed_index)) {
-            found = c;
-        }
-    }
-    return found;
+    return s->is_near_limit ? retirement_original_of(v, t) : NULL;
 }
 
 /* Returns the time before which the rows of an ended series lie; INT64_MIN: none retires. */

@@ -5,6 +5,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -357,6 +358,24 @@ enum err_code retirement_write(struct retirement *r, struct tsdb *db, const stru
 bool retirement_suits(const struct table *t)
 {
     return !t->internal && (table_is_rollup(t) || !table_has_row_ids(t));
+}
+
+const struct table *retirement_original_of(const struct version *v, const struct table *t)
+{
+    const struct table *found = NULL;
+    if (!t->declared.is_filling || !table_counts_series(t) ||
+        settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER) == 0) {
+        return NULL;
+    }
+    for (size_t i = 0; i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
+        const struct table *c = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
+        if (table_is_base_table(c) && series_set_ended(c->series) != NULL &&
+            c->declared.closed_lease == t->declared.closed_lease &&
+            (found == NULL || c->declared.closed_index > found->declared.closed_index)) {
+            found = c;
+        }
+    }
+    return found;
 }
 
 bool retirement_is_stale(const struct table *t, const struct ended_file *f, uint64_t index)

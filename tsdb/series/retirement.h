@@ -10,7 +10,7 @@
  * and a series that has changed since stays (rule Y3). The live records of the named files go into
  * the new files too. The table's woken series become active.
  *
- * Apply lane, except for retirement_write() and the last four functions. */
+ * Apply lane, except for retirement_write() and the functions after it. */
 #ifndef TIDEMARK_TSDB_SERIES_RETIREMENT_H
 #define TIDEMARK_TSDB_SERIES_RETIREMENT_H
 
@@ -46,6 +46,9 @@ MUST_CHECK enum err_code retirement_write(struct retirement *r, struct tsdb *db,
 
 /* Whether the series of a relation can retire: it is a time-series table or a materialized view. */
 bool retirement_suits(const struct table *t);
+/* The table with ended series that a rewrite copies into the hidden table 't'. It is the last one
+ * that the same session has closed. NULL: there is none, or retirement is off. */
+const struct table *retirement_original_of(const struct version *v, const struct table *t);
 /* Whether the file may hold tag values that were dropped, or were removed or replaced up to 'index'. */
 bool retirement_is_stale(const struct table *t, const struct ended_file *f, uint64_t index);
 /* The same for any file of the table. */

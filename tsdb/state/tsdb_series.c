@@ -5,6 +5,7 @@
 
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/quota.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_growth.h"
 #include "tsdb/state/db.h"
 
@@ -81,6 +82,22 @@ static bool is_near(uint64_t value, uint64_t limit)
     return limit > 0 && value >= limit - limit / 8;
 }
 
+/* Whether the ended series that a rewrite has copied into 't' take an eighth of the budget. They
+ * must not fill it, because retiring them briefly takes as much memory again. */
+static bool is_copy_large(const struct tsdb *db, const struct version *v, const struct table *t)
+{
+    const struct table *original = retirement_original_of(v, t);
+    if (original == NULL || tsdb_series_budget(db) == 0) {
+        return false;
+    }
+    size_t count = series_set_count(t->series) + series_set_woken_count(t->series, UINT64_MAX);
+    size_t kept =
+        series_set_count(original->series) + series_set_woken_count(original->series, UINT64_MAX);
+    return count > kept && series_usage_memory((struct series_usage){
+                               count - kept, series_set_size(t->series) / count * (count - kept)}) >
+                               tsdb_series_budget(db) / 8;
+}
+
 bool tsdb_series_are_near_limit(struct tsdb *db)
 {
     struct version *v = versions_pin(&db->versions);
@@ -94,8 +111,9 @@ bool tsdb_series_are_near_limit(struct tsdb *db)
     /* That leaves out the hidden tables of rewrites, which are closed. */
     for (size_t i = 0; !near && i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
         const struct table *t = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
-        near =
-            table_counts_series(t) && is_near(series_set_count(t->series), limits.table_count_max);
+        near = table_counts_series(t) &&
+               (is_near(series_set_count(t->series), limits.table_count_max) ||
+                is_copy_large(db, v, t));
     }
     for (size_t i = 0; !near && i < catalog_database_count(v->catalog); i++) {
         struct quota_meter m =
