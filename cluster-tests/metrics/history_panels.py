@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Panels in the shapes of node exporter and Kubernetes dashboards, and a cluster's metrics for them.
+"""Panels in the shapes of node exporter and Kubernetes dashboards, and metrics for them.
 
 Each panel says what history owes it at steps of whole buckets."""
 
@@ -95,7 +95,7 @@ class Target:
 
 
 def node_series(t: Target) -> Iterator[Series]:
-    for cpu, (mode, share) in itertools.product("01", [("idle", 0.6), ("user", 0.3), ("nice", 0.1)]):
+    for cpu, (mode, share) in itertools.product("01", [("idle", 0.6), ("user", 0.3), ("irq", 0.1)]):
         yield t.series("node_cpu_seconds_total", t.counts(share), cpu=cpu, mode=mode)
     yield t.series("node_memory_MemTotal_bytes", t.noise(2**34, 0))
     yield t.series("node_memory_MemAvailable_bytes", t.noise(2**32))

@@ -7,6 +7,8 @@ test_history.py PROGRAMS [unittest options]
 import base64
 import json
 import math
+import re
+import signal
 import time
 import unittest
 
@@ -164,7 +166,7 @@ class History(unittest.TestCase):
             self.expect_same(f"{name}(steady_total[3h])")
 
     def test_each_time_comes_from_the_finest_source(self):
-        self.load([STEADY, series("m", lambda t: t % 977)], VIEW % USUAL, hours=2)
+        self.load([STEADY, series("m", lambda t: t % 977)], VIEW % USUAL, hours=3)
         self.sql(f"ALTER DATABASE {self.kept} KEEP ROWS FOR 30d, 2h FOR 5y")
         self.expire(6)
         self.sql(f"ALTER DATABASE {self.kept} KEEP ROWS FOR 30d, 10m FOR 90d, 2h FOR 5y")
@@ -175,6 +177,52 @@ class History(unittest.TestCase):
             self.assertIn(f'"samples", whose resolution is {width}', self.warnings)
         self.expect_same("max_over_time(m[10m])", step=600, start=START + 6 * HOUR + 600)
         self.assertNotIn("2h", self.warnings)
+
+    def test_an_older_view_with_a_condition_hides_no_history(self):
+        self.load([LOOP], (VIEW % USUAL).replace("GROUP", "WHERE value > 600 GROUP"), hours=2)
+        self.sql(KEEP.format(self.kept))
+        self.expire(8)
+        counts = self.points(self.kept, "count_over_time(loop_total[1h])")
+        self.assertEqual(list(counts.values()), [30] * 2 + [60] * 10)
+        self.assertIn("WHERE", self.warnings)
+
+    def test_history_from_a_view_gives_what_the_view_gave(self):
+        queries = ("sum(mem)", "rate(steady_total[5m])", "avg_over_time(steady_total[2h])",
+                   "sum(count_over_time(mem[2h]))", "increase(reset_total[2h])")
+        data = [STEADY, series("reset_total", lambda t: t % 10_000), *pods("mem", True)]
+        for aggregates in USUAL, "":
+            self.load(data, VIEW % aggregates)
+            before = [self.points(self.kept, query, 700) for query in queries]
+            self.sql(KEEP.format(self.kept))
+            self.sql("ALTER TABLE samples LOAD HISTORY FROM hours")
+            self.sql("DROP MATERIALIZED VIEW hours")
+            for query, want in zip(queries, before):
+                with self.subTest(query, aggregates=aggregates):
+                    self.expect_close(query, self.points(self.kept, query, 700), want)
+
+    def test_a_session_can_turn_history_off(self):
+        self.load([STEADY])
+        query = f"SELECT value FROM promql('count_over_time(steady_total[1d] @ {END})')"
+        self.assertEqual(self.sql(query), "720")
+        self.assertEqual(self.sql(f"SET read_history = off; {query}").split()[-1], "240")
+
+    def test_ended_series_keep_their_history_through_a_restart(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, password="secret-word"))
+        self.load(pods("mem", True) + [LOOP])
+        for name, value in ("min_count", "0"), ("interval", "10ms"), ("after", "1h"):
+            self.nodes.run("settings", "set", f"ts.series.retire_{name}", value)
+
+        def have_ended():
+            self.sql("CHECKPOINT")
+            page = web.get(self.nodes.https[0], "/metrics", headers=self.login).body.decode()
+            return int(re.search(r"^tidemark_series_ended (\d+)", page, re.MULTILINE)[1]) >= 2 * 37
+
+        self.nodes.wait("ended series", have_ended)
+        self.nodes.stop(0, signal.SIGTERM)
+        self.nodes.start_all()
+        for query in "sum(mem)", "sum(count_over_time(mem[7m]))":
+            self.expect_same(query, step=70, start=START + HOUR + 2000)
+        self.expect_same("increase(loop_total[2h])")
 
     def test_the_right_to_read_the_tables_includes_their_history(self):
         self.load(list(cluster_series(START, START + HOUR)))

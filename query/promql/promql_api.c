@@ -257,8 +257,9 @@ static void confirm_deletion(const struct deletion *d)
     json_key(&j, "warnings");
     json_begin_array(&j);
     if (leaves_history) {
-        json_str(&j, "the samples are deleted, but their history stays: leave out start and end to "
-                     "delete the series with its history");
+        json_str(&j,
+                 "the samples are deleted, but their history may stay: leave out start and end to "
+                 "delete the series with its history");
     }
     if (leaves_buckets || !leaves_history) {
         json_str(&j, leaves_buckets ? "the samples are deleted, but materialized views keep their "

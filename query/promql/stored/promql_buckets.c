@@ -175,6 +175,17 @@ static struct promql_sample read_histogram(struct promql_bucket_reader *r, struc
     return promql_decode(a, &r->decoded, rows_string(r->rows, word_of(r, item + 2, WORD_VALUE)));
 }
 
+/* The time of the first closing stale marker. Several are taken to be evenly spaced. */
+static int64_t find_marker(const struct promql_frozen *b, int64_t last_row_ms)
+{
+    int64_t last_ms = b->span.last_ms;
+    if (last_ms >= last_row_ms) {
+        return last_ms == PROMQL_NEVER ? last_row_ms : PROMQL_NEVER;
+    }
+    double count = fmax((double)b->row_count - b->span.count, 1);
+    return last_ms + (int64_t)ceil((double)(last_row_ms - last_ms) / count);
+}
+
 static bool read_batch(struct promql_bucket_reader *r)
 {
     struct err e;
@@ -200,13 +211,12 @@ static bool next_words(struct promql_bucket_reader *r, struct sql_arena *a,
         s->last = read_histogram(r, a, ITEM_LAST);
         s->last_ms = s->last.histogram != NULL ? s->last_ms : PROMQL_NEVER;
     }
-    if (word_of(r, ITEM_LAST_ROW, WORD_STATE) != 0) {
-        int64_t ms = ms_of(r, (int64_t)word_of(r, ITEM_LAST_ROW, WORD_VALUE));
-        s->stale_ms = ms > s->last_ms || s->last_ms == PROMQL_NEVER ? ms : PROMQL_NEVER;
-    }
     out->measure = word_of(r, ITEM_SUMMARY, WORD_STATE) != 0 ? r->measure : MEASURE_COUNT;
     s->summary = metric_value_of(word_of(r, ITEM_SUMMARY, WORD_VALUE));
     count_samples(out, word_of(r, ITEM_COUNT, WORD_STATE));
+    if (word_of(r, ITEM_LAST_ROW, WORD_STATE) != 0) {
+        s->stale_ms = find_marker(out, ms_of(r, (int64_t)word_of(r, ITEM_LAST_ROW, WORD_VALUE)));
+    }
     return true;
 }
 

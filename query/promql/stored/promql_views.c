@@ -7,6 +7,7 @@
 #include "promql/stored/promql_history.h"
 #include "sql/access/sql_rights.h"
 #include "sql/core/sql_strings.h"
+#include "sql/executor/scan/scan_history.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -63,12 +64,23 @@ static int64_t round_up(const struct promql_view *h, int64_t ms)
     return ms < INT64_MAX ? table_time_ms(h->table, time) : ms;
 }
 
+/* The time from which 'h' can replace 'other'. The first bucket of KEEP lacks the rows that had
+ * expired before, which narrower buckets may have. */
+static int64_t takeover_ms(const struct tsdb_view *v, const struct promql_view *h,
+                           const struct promql_view *other)
+{
+    int64_t ms = first_bucket_ms(v, h);
+    bool may_be_partial = table_is_history(h->offer.view) && h->width_ms > other->width_ms &&
+                          other->offer.obstacle == NULL && !other->offer.is_filtered;
+    return may_be_partial && ms < INT64_MAX - h->width_ms ? ms + h->width_ms : ms;
+}
+
 /* Whether 'other' covers more of the period: the buckets of 'h' start after 'from_ms', and 'other'
  * has a whole bucket before them. */
 static bool falls_short(const struct tsdb_view *v, const struct promql_view *h,
                         const struct promql_view *other, int64_t from_ms)
 {
-    int64_t first_ms = first_bucket_ms(v, h);
+    int64_t first_ms = takeover_ms(v, h, other);
     return round_up(other, first_ms) > from_ms &&
            first_bucket_ms(v, other) <= first_ms - other->width_ms;
 }
@@ -275,7 +287,7 @@ static struct promql_view *link_finer(const struct tsdb_view *v, struct promql_v
         if (other->offer.is_filtered || !is_preferred(other, h)) {
             continue;
         }
-        int64_t from_ms = round_up(h, first_bucket_ms(v, other));
+        int64_t from_ms = round_up(h, takeover_ms(v, other, h));
         if (from_ms <= h->until_ms && round_up(other, from_ms) == from_ms) {
             h->until_ms = from_ms;
             at = i;
@@ -295,7 +307,8 @@ static struct promql_view *describe_levels(struct sql_arena *a, const struct tab
                                            struct promql_period period)
 {
     const struct table *levels[ROLLUP_LEVELS_MAX];
-    size_t count = history_levels_of(a->context->catalog, t, levels);
+    size_t count =
+        sql_history_is_on(a->context) ? history_levels_of(a->context->catalog, t, levels) : 0;
     struct promql_view *coarsest = NULL;
     for (size_t i = 0; i < count; i++) {
         const struct rollup_state *s =
@@ -316,7 +329,8 @@ static void find_views(struct sql_arena *a, enum promql_table table, const struc
     const struct tsdb_view *v = a->context->view;
     struct sql_list readable = {0};
     struct sql_list others = {0};
-    struct promql_view *h = describe_levels(a, t, period);
+    struct promql_view *levels = describe_levels(a, t, period);
+    struct promql_view *h = levels;
     if (h != NULL) {
         sql_list_add(a, h->offer.obstacle == NULL ? &readable : &others, h);
     }
@@ -331,6 +345,9 @@ static void find_views(struct sql_arena *a, enum promql_table table, const struc
     while (complete == NULL && readable.count > 0) {
         struct promql_view *best = take_best(v, &readable, period.from_ms);
         complete = best->offer.is_filtered ? NULL : best;
+        if (complete == NULL && levels != NULL && levels->offer.obstacle == NULL) {
+            (void)link_finer(v, best, &(struct sql_list){(void *[]){levels}, 1, 0});
+        }
         for (h = complete; h != NULL;) {
             h = link_finer(v, h, &readable);
         }
