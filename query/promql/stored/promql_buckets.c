@@ -12,6 +12,7 @@
 enum item {
     ITEM_COUNT,
     ITEM_SUMMARY,
+    ITEM_PEAK,     /* stands in for the drops */
     ITEM_LAST_ROW, /* its time; if that follows the last sample, the row is a stale marker */
     ITEM_FIRST,
     ITEM_FIRST_SUM, /* of a histogram, like the next */
@@ -32,6 +33,8 @@ struct promql_bucket_reader {
     enum measure_function measure; /* gives the summary; MEASURE_COUNT: none does */
     enum measure_function counter; /* has the number of samples, if the view stores it */
     bool has_histograms;
+    /* Buckets that KEEP took from a view lack some measures, and need further words. */
+    bool reads_substitutes;
     int64_t units_per_ms;
     const struct tsdb_view *snapshot;
     struct rollup_plan plan;
@@ -141,8 +144,12 @@ static struct rollup_stored *open_words(struct promql_bucket_reader *r, const st
     r->columns[ITEM_SUMMARY] = summary;
     /* The first word of a summary counts its values. */
     r->columns[ITEM_COUNT] = summary != 0 ? summary : want(&l, of_value(r, r->counter), 1);
-    r->columns[ITEM_LAST_ROW] =
-        r->measure == MEASURE_COUNT ? want(&l, of_column(t, NULL, MEASURE_MAX), WORD_TIME) : 0;
+    if (r->measure == MEASURE_COUNT || r->reads_substitutes) {
+        r->columns[ITEM_LAST_ROW] = want(&l, of_column(t, NULL, MEASURE_MAX), WORD_TIME);
+    }
+    if (r->measure == MEASURE_DROPS && r->reads_substitutes) {
+        r->columns[ITEM_PEAK] = want(&l, of_value(r, MEASURE_MAX), WORD_TIME);
+    }
     want_end(r, &l, ITEM_FIRST, MEASURE_FIRST);
     want_end(r, &l, ITEM_LAST, MEASURE_LAST);
     return rollup_stored_open_words(r->snapshot, view, l.words, l.count);
@@ -196,10 +203,43 @@ static bool read_batch(struct promql_bucket_reader *r)
     return r->rows != NULL;
 }
 
+/* Goes on from the current bucket with further words. */
+static bool read_substitutes(struct promql_bucket_reader *r)
+{
+    int64_t start = r->rows->times[r->row];
+    bool was_paused = sql_guard_pause();
+    r->reads_substitutes = true;
+    rollup_stored_close(r->stored);
+    r->stored = open_words(r, r->plan.levels[r->level].view);
+    rollup_stored_begin(r->stored, r->series_id, start, r->pieces.items[r->piece_next - 1].last);
+    sql_guard_resume(was_paused);
+    return read_batch(r);
+}
+
+/* Makes a bucket what it was in the view that KEEP took it from. */
+static void substitute(const struct promql_bucket_reader *r, struct promql_frozen *b)
+{
+    if (b->measure == MEASURE_COUNT && word_of(r, ITEM_PEAK, WORD_STATE) != 0) {
+        b->measure = MEASURE_MAX;
+        b->span.summary = metric_value_of(word_of(r, ITEM_PEAK, WORD_VALUE));
+    }
+    bool has_values = b->span.first_ms != PROMQL_NEVER || word_of(r, ITEM_COUNT, WORD_STATE) != 0;
+    if (b->span.last_ms == PROMQL_NEVER && has_values &&
+        word_of(r, ITEM_LAST_ROW, WORD_STATE) != 0) {
+        b->span.last_ms = ms_of(r, (int64_t)word_of(r, ITEM_LAST_ROW, WORD_VALUE));
+    }
+}
+
 static bool next_words(struct promql_bucket_reader *r, struct sql_arena *a,
                        struct promql_frozen *out)
 {
     if ((r->rows == NULL || ++r->row == r->rows->count) && !read_batch(r)) {
+        return false;
+    }
+    bool needs_substitutes =
+        (word_of(r, ITEM_LAST, WORD_STATE) == 0 || word_of(r, ITEM_COUNT, WORD_STATE) == 0) &&
+        !r->has_histograms && table_is_history(r->view->offer.view);
+    if (needs_substitutes && !r->reads_substitutes && !read_substitutes(r)) {
         return false;
     }
     struct promql_span *s = &out->span;
@@ -213,6 +253,9 @@ static bool next_words(struct promql_bucket_reader *r, struct sql_arena *a,
     }
     out->measure = word_of(r, ITEM_SUMMARY, WORD_STATE) != 0 ? r->measure : MEASURE_COUNT;
     s->summary = metric_value_of(word_of(r, ITEM_SUMMARY, WORD_VALUE));
+    if (needs_substitutes) {
+        substitute(r, out);
+    }
     count_samples(out, word_of(r, ITEM_COUNT, WORD_STATE));
     if (word_of(r, ITEM_LAST_ROW, WORD_STATE) != 0) {
         s->stale_ms = find_marker(out, ms_of(r, (int64_t)word_of(r, ITEM_LAST_ROW, WORD_VALUE)));
