@@ -79,7 +79,7 @@ cluster_python_test(ordinary.recovery backup/ordinary_recovery.py)
 cluster_python_test(parquet_readers backup/parquet_readers.py SKIP_CODE)
 cluster_python_test(restore backup/restore_statement.py ARGS OneNode Corruption)
 cluster_python_test(restore.more backup/restore_statement.py BUSY LABELS cluster nightly
-    CLASSES ThreeNodes Retention RetentionOnThree Buckets BucketsOnThree)
+    CLASSES ThreeNodes Limits Retention RetentionOnThree Buckets BucketsOnThree)
 
 # Tiering
 cluster_python_test(cold-writes tiering/cold_writes.py LONG SKIP_TEXT)

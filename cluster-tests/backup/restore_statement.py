@@ -233,13 +233,17 @@ class OneNode(Case):
         self.connect(self.node)
         self.assertEqual(self.contents(digest), before)
 
-    def test_timeout_ends_a_restore_and_frees_its_lock(self):
+    def test_cancel_ends_a_restore_and_frees_its_lock(self):
         self.sql(KINDS[2], FILL)
         self.mistake("TRUNCATE t")
-        with psycopg.connect(self.cluster.dsn(0, self.database)) as other:
+        with (concurrent.futures.ThreadPoolExecutor() as pool,
+              psycopg.connect(self.cluster.dsn(0, self.database)) as other):
             other.execute("LOCK TABLE t")
-            self.sql("SET statement_timeout = 200")
-            self.fails("57014", "RESTORE TABLE t")
+            canceled = pool.submit(self.fails, "57014", "RESTORE TABLE t")
+            self.cluster.wait("the wait for the lock", lambda: self.cluster.psql(
+                "SELECT pid FROM pg_locks WHERE NOT granted", self.node, self.database))
+            self.connection.cancel()
+            canceled.result()
         self.connect(self.node)
         self.assertEqual(self.restore()["t"][1], 600)
 
@@ -346,12 +350,13 @@ class Corruption(Case):
         self.sql(REPLACING, FILL)
         before = self.contents()
         self.sql("DROP TABLE t")
-        self.restore("TABLE t AS first")
+        self.notices.clear()
+        self.fails("42809", "RESTORE VIEW t")  # waits for the files of the checkpoint
         files = [file for file in pathlib.Path(self.cluster.data(self.node), "tsdb").iterdir()
                  if file.name.startswith("part-")]
         index = self.notices[0].split()[3]
         files.append(files[0].with_name(f"checkpoint-{int(index):016x}"))
-        self.sql("VACUUM FULL", "CHECKPOINT")
+        self.sql("VACUUM FULL", "CHECKPOINT", "CHECKPOINT", "SHOW CHECKPOINTS")
         others = "".join(str(i + 1) for i in range(3) if i != self.node)
         for file in files:
             intact = file.read_bytes()
@@ -364,6 +369,24 @@ class Corruption(Case):
         self.connect(int(others[0]) - 1)
         self.restore()
         self.assertEqual(self.contents(), before)
+
+
+class Limits(Case):
+    def test_more_ended_series_return_than_may_be_active(self):
+        for name, value in {"retire_min_count": 10, "retire_interval": "10ms",
+                            "retire_after": "1m"}.items():
+            self.sql(f"SET CLUSTER SETTING ts.series.{name} = '{value}'")
+        self.sql(REPLACING, FILL.replace("i % 3", "i"), VIEWS[0], PURGE.format(2))
+        before = self.contents("t", "hours")
+        self.cluster.wait("ended series", lambda: self.sql("CHECKPOINT") or web.metrics(
+            self.cluster.https[0])["tidemark_series_active"] < 10)
+        self.sql("SET CLUSTER SETTING ts.series.max_per_table = 150",
+                 "SET CLUSTER SETTING ts.series.retire_interval = DEFAULT",
+                 "DROP TABLE t CASCADE", "CHECKPOINT")
+        self.restart(0)
+        self.connect(0)
+        self.restore()
+        self.assertEqual(self.contents("t", "hours"), before)
 
 
 class Retention(Case):
@@ -405,13 +428,13 @@ class Retention(Case):
     def test_a_hole_under_steady_writes_is_reported(self):
         """A stalled machine may miss a checkpoint. Otherwise there is no hole."""
         self.sql(HYPERTABLE, FILL, "ALTER TABLE t SET RETENTIONS = 4s")
+        self.notices.clear()
         count, end = 600, time.monotonic() + 10
         while time.monotonic() < end:
             self.sql("INSERT INTO t VALUES (now(), 'h0', 1)", "SELECT pg_sleep(0.05)")
             count += 1
-        is_warned = any("not kept" in text or "older than" in text for text in self.notices[1:])
+        is_warned = bool(self.notices)
         self.restore()
-        print(self.notices, is_warned)
         if not is_warned and not any("lacks any rows" in text for text in self.notices):
             self.assertEqual(self.value("SELECT count(*) FROM t"), count)
 

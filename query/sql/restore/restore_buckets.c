@@ -32,11 +32,20 @@ struct bucket_copy {
 
 static void flush(struct bucket_copy *k)
 {
-    if (k->body.size > 0 &&
-        restore_change_buckets(k->restorer, k->map.live,
-                               (struct rollup_change){.action = ROLLUP_LOAD}, &k->body)) {
-        k->item->restored_count += k->pending_count;
+    struct restorer *r = k->restorer;
+    bool is_due = k->body.size > 0 && !sql_failed(r->x->context);
+    while (is_due) {
+        struct buf copy = {0};
+        buf_put_bytes(&copy, buf_bytes(&k->body));
+        if (restore_change_buckets(r, k->map.live, (struct rollup_change){.action = ROLLUP_LOAD},
+                                   &copy)) {
+            k->item->restored_count += k->pending_count;
+            restore_leave_room(r, k->map.fields.old);
+            break;
+        }
+        is_due = restore_await_room(r, k->map.fields.old);
     }
+    buf_reset(&k->body);
     k->pending_count = 0;
 }
 
@@ -89,6 +98,23 @@ static void freeze_stored(struct bucket_copy *k, int64_t end)
     }
 }
 
+/* A record without a bucket creates no series, but its tags must be valid. */
+static void put_boundary(struct bucket_copy *k, int64_t frozen)
+{
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    const struct table *t = k->map.fields.live;
+    struct rollup_tag_source tags[LIMIT_TAGS_MAX] = {{0}};
+    struct bytes texts[LIMIT_TAGS_MAX];
+    for (size_t i = 0; i < t->tag_count; i++) {
+        enum value_type type = t->tags[i].type;
+        texts[i] = bytes_str(type == VALUE_BOOL ? "false" : (type == VALUE_BYTES ? "\\x00" : "0"));
+        tags[i] = (struct rollup_tag_source){t->tags[i].name, NULL, &texts[i]};
+    }
+    rollup_record_begin(&k->record, d, frozen);
+    rollup_record_put_tags(&k->record, (struct bytes){0}, tags, t->tag_count);
+    rollup_record_put_no_bucket(&k->record, d, INT64_MAX);
+}
+
 /* An unfinished RECOMPUTE FROZEN would overwrite the loaded buckets. */
 static void await_recomputation(struct bucket_copy *k, const struct tsdb_view *v)
 {
@@ -106,9 +132,8 @@ static void raise_boundary(struct bucket_copy *k, const struct tsdb_view *v)
     bool is_same = restore_is_same(k->restorer, k->old, k->map.live);
     int64_t frozen = rollup_frozen_in(v, k->map.live);
     int64_t old_frozen = bucket_map_live_time(&k->map, rollup_frozen_in(k->source->view, k->old));
-    if (!is_same && frozen < old_frozen && k->series != NULL) {
-        bucket_map_begin_record(&k->map, tags_of(k), old_frozen, &k->record);
-        rollup_record_put_no_bucket(&k->record, &k->map.live->declared.rollup, old_frozen);
+    if (!is_same && frozen < old_frozen) {
+        put_boundary(k, old_frozen);
         end_record(k);
         flush(k);
         frozen = old_frozen;
@@ -117,7 +142,7 @@ static void raise_boundary(struct bucket_copy *k, const struct tsdb_view *v)
     int64_t end = expired_end(k, v, is_same);
     k->item->frozen_min = lowest < k->item->frozen_min ? lowest : k->item->frozen_min;
     end = old_frozen > end ? old_frozen : end;
-    if (frozen < end && k->series != NULL && !sql_failed(k->restorer->x->context)) {
+    if (frozen < end && !sql_failed(k->restorer->x->context)) {
         freeze_stored(k, end);
     }
 }
@@ -166,11 +191,12 @@ static void copy_some(struct bucket_copy *k, const struct tsdb_view *v, const st
         return;
     }
     const struct time_range times = {first, state->frozen - 1};
+    size_t series_max = restore_series_max(k->restorer, k->map.fields.old, PINNED_SERIES_MAX);
     struct bucket_walk live;
     struct buf key = {0};
     bucket_walk_init(&live, c, v, view, view->id);
-    for (size_t i = 0;
-         i < PINNED_SERIES_MAX && k->series != NULL && restore_source_continue(k->source); i++) {
+    for (size_t i = 0; i < series_max && k->series != NULL && restore_source_continue(k->source);
+         i++) {
         const struct series *s = NULL;
         field_map_key(&k->map.fields, tags_of(k), &key);
         if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &live.failure) == ERR_OK) {

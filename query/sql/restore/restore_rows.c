@@ -10,8 +10,6 @@
 enum {
     BATCH_MEMORY_SIZE = 4 * LIMIT_MIB, /* the decoded old and live rows, and the request */
     COLLISIONS_MAX = 10,
-    ROOM_WAITS_MAX = 60,
-    ROOM_PAUSE_MS = 1000,
 };
 
 struct row_copy {
@@ -188,35 +186,17 @@ static void write_batch(struct restorer *r, void *copy)
 
 /* --- retries --- */
 
-/* Restored series are active at first. Checkpoints retire them again, which makes room for more. */
-static bool await_room(struct restorer *r, const struct row_copy *k, unsigned *waits)
-{
-    const struct sql_backend *b = r->x->backend;
-    struct sql_context *c = r->x->context;
-    struct err e;
-    if (!k->is_written || series_set_ended(k->old->series) == NULL || b->pause == NULL ||
-        !sqlstate_is(c->error.state, SQLSTATE_OUT_OF_MEMORY) || ++*waits > ROOM_WAITS_MAX) {
-        return false;
-    }
-    if (*waits == 1) {
-        RESTORE_NOTICE(r, "waiting until restored series have ended: %s", c->error.message);
-    }
-    c->error = (struct sql_error){0};
-    b->pause(b->self, ROOM_PAUSE_MS);
-    return b->checkpoint(b->self, &e) == ERR_OK || sql_fail_with(c, &e);
-}
-
 static bool commit_batch(struct restorer *r, struct row_copy *k)
 {
     struct sql_error *error = &r->x->context->error;
     unsigned collisions = 0;
-    unsigned waits = 0;
     row_matcher_begin_batch(&k->matcher);
     while (!restore_step(r, write_batch, k)) {
         if (sqlstate_is(error->state, SQLSTATE_UNIQUE_VIOLATION) && ++collisions < COLLISIONS_MAX) {
             k->matcher.skips_keys = false;
             *error = (struct sql_error){0};
-        } else if (!restore_lift_foreign_key(r, k->item) && !await_room(r, k, &waits)) {
+        } else if (!restore_lift_foreign_key(r, k->item) &&
+                   !(k->is_written && restore_await_room(r, k->old))) {
             return false;
         }
     }
@@ -235,7 +215,7 @@ static void drop_view_warnings(const struct restorer *r, struct write_losses *lo
     losses->of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
 }
 
-static void count_batch(const struct restorer *r, struct row_copy *k)
+static void count_batch(struct restorer *r, struct row_copy *k)
 {
     struct write_losses *losses = &r->x->transaction->losses;
     uint64_t counts[ROW_VERDICT_COUNT] = {0};
@@ -249,6 +229,9 @@ static void count_batch(const struct restorer *r, struct row_copy *k)
     k->item->expired_count += counts[ROW_EXPIRED] + dropped;
     k->item->displaced_count += counts[ROW_DISPLACED];
     k->item->present_count += k->source == &r->source ? counts[ROW_PRESENT] : 0;
+    if (counts[ROW_MISSING] > 0) {
+        restore_leave_room(r, k->old);
+    }
 }
 
 /* It includes deleted and replaced rows. */
@@ -284,6 +267,7 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     struct err e;
     sql_transaction_warn_of_losses(r->x->transaction);
     row_batches_init(b, s->view, old, last);
+    b->series_max = restore_series_max(r, old, b->series_max);
     while (!b->is_done && restore_source_continue(s) &&
            (row_batches_next(b, &e) == ERR_OK || restore_source_fail(s, &e))) {
         if (b->rows.count > 0 && commit_batch(r, &k)) {

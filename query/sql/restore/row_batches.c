@@ -14,7 +14,9 @@ static bool is_active(const void *table, uint64_t series_id)
 void row_batches_init(struct row_batches *b, const struct tsdb_view *v, const struct table *t,
                       int64_t last)
 {
-    *b = (struct row_batches){.view = v, .places = mem_array(t->column_count, sizeof *b->places)};
+    *b = (struct row_batches){.series_max = BATCH_SERIES_MAX,
+                              .view = v,
+                              .places = mem_array(t->column_count, sizeof *b->places)};
     for (uint32_t i = 1; i < t->column_count; i++) {
         b->places[i - 1] = i;
     }
@@ -70,7 +72,7 @@ enum err_code row_batches_next(struct row_batches *b, struct err *e)
     rows_clear(&b->rows);
     buf_reset(&b->tags);
     b->run_count = 0;
-    for (size_t i = 0; i < BATCH_SERIES_MAX && code == ERR_OK && room_of(b) > 0; i++) {
+    for (size_t i = 0; i < b->series_max && code == ERR_OK && room_of(b) > 0; i++) {
         if (b->series == NULL) {
             b->series = series_cursor_next(b->cursor);
             if (b->series == NULL) {

@@ -18,7 +18,8 @@ struct row_batches {
     struct rows rows; /* all columns of the table */
     struct row_run *runs;
     size_t run_count;
-    bool is_done; /* this is the last batch */
+    size_t series_max; /* of one batch; the caller may lower it */
+    bool is_done;      /* this is the last batch */
 
     /* The remaining fields are private. */
     size_t run_capacity;

@@ -24,6 +24,16 @@ static uint64_t lower_limit(uint64_t limit, uint64_t optional)
     return optional > 0 && optional < limit ? optional : limit;
 }
 
+size_t rewrite_pace_slice(const struct version *v, const char *database, const struct table *old)
+{
+    struct series_limits limits = series_limits_of(v->catalog, v->settings);
+    uint64_t limit = lower_limit(lower_limit(limits.count_max, limits.table_count_max),
+                                 quota_meter_of(v->catalog, bytes_str(database), QUOTA_SERIES).max);
+    bool fits = series_usage_of(v->catalog).count + series_set_total(old->series) <= limit;
+    fits = fits && ended_set_live_count(series_set_ended(old->series)) <= SLICE_SERIES_MAX;
+    return fits ? 0 : lower_limit(SLICE_SERIES_MAX, (limit + SLICE_SHARE - 1) / SLICE_SHARE);
+}
+
 struct rewrite_pace rewrite_pace_of(struct sql_execution *x, const struct table *removed,
                                     const struct table *added)
 {
@@ -32,14 +42,8 @@ struct rewrite_pace rewrite_pace_of(struct sql_execution *x, const struct table 
     if (old == NULL || series_set_ended(old->series) == NULL || x->backend->pause == NULL) {
         return (struct rewrite_pace){0};
     }
-    struct series_limits limits = series_limits_of(v->catalog, v->settings);
-    uint64_t limit =
-        lower_limit(lower_limit(limits.count_max, limits.table_count_max),
-                    quota_meter_of(v->catalog, bytes_str(old->database), QUOTA_SERIES).max);
-    bool fits = series_usage_of(v->catalog).count + series_set_total(old->series) <= limit;
-    fits = fits && ended_set_live_count(series_set_ended(old->series)) <= SLICE_SERIES_MAX;
-    uint64_t slice = lower_limit(SLICE_SERIES_MAX, (limit + SLICE_SHARE - 1) / SLICE_SHARE);
-    return (struct rewrite_pace){added->id, count_in_memory(old), fits ? 0 : slice};
+    return (struct rewrite_pace){added->id, count_in_memory(old),
+                                 rewrite_pace_slice(v, old->database, old)};
 }
 
 static bool must_wait(const struct rewrite_pace *p, struct sql_execution *x)

@@ -14,6 +14,10 @@ struct rewrite_pace {
     size_t slice_series; /* the most series that one commit may name; 0: any number */
 };
 
+struct version;
+
+/* The value of 'slice_series' for a copy of 'old' in a database of the state. */
+size_t rewrite_pace_slice(const struct version *v, const char *database, const struct table *old);
 /* 'removed' may be NULL. Reads the execution's view. */
 struct rewrite_pace rewrite_pace_of(struct sql_execution *x, const struct table *removed,
                                     const struct table *added);
