@@ -186,13 +186,22 @@ static void write_batch(struct restorer *r, void *copy)
 
 /* --- retries --- */
 
+/* Whether the refused row may be one whose key the table has, and which a lookup would skip. */
+static bool may_be_present(const struct row_copy *k, const struct sql_error *error)
+{
+    return sqlstate_is(error->state, SQLSTATE_UNIQUE_VIOLATION) ||
+           (k->matcher.skips_keys && k->matcher.has_compared_values &&
+            (sqlstate_is(error->state, SQLSTATE_CLASS_INTEGRITY_CONSTRAINT_VIOLATION) ||
+             sqlstate_is(error->state, SQLSTATE_CLASS_DATA_EXCEPTION)));
+}
+
 static bool commit_batch(struct restorer *r, struct row_copy *k)
 {
     struct sql_error *error = &r->x->context->error;
     unsigned collisions = 0;
     row_matcher_begin_batch(&k->matcher);
     while (!restore_step(r, write_batch, k)) {
-        if (sqlstate_is(error->state, SQLSTATE_UNIQUE_VIOLATION) && ++collisions < COLLISIONS_MAX) {
+        if (may_be_present(k, error) && ++collisions < COLLISIONS_MAX) {
             k->matcher.skips_keys = false;
             *error = (struct sql_error){0};
         } else if (!restore_lift_foreign_key(r, k->item) &&
@@ -229,6 +238,7 @@ static void count_batch(struct restorer *r, struct row_copy *k)
     k->item->expired_count += counts[ROW_EXPIRED] + dropped;
     k->item->displaced_count += counts[ROW_DISPLACED];
     k->item->present_count += k->source == &r->source ? counts[ROW_PRESENT] : 0;
+    k->matcher.skips_keys = counts[ROW_PRESENT] + counts[ROW_DISPLACED] == 0;
     if (counts[ROW_MISSING] > 0) {
         restore_leave_room(r, k->old);
     }

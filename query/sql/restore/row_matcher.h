@@ -23,7 +23,7 @@ struct row_matcher {
     struct field_map map;
     struct row_batches old;
     struct buf verdicts; /* an enum row_verdict for each row of the batch */
-    bool skips_keys;     /* the table is new, and no key has collided yet */
+    bool skips_keys;     /* no key was taken in the last batch, so only the write checks them */
     bool has_compared_values;
 
     /* The live rows of one series and time, which may span batches, or of a whole ordinary table. */

@@ -63,3 +63,16 @@ TEST(row_matcher, a_taken_unique_value_gives_a_warning)
     EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nt|f|1|1");
     session_fixture_close(&f.session);
 }
+
+TEST(row_matcher, a_taken_key_is_found_after_batches_without_one)
+{
+    struct restore_fixture f;
+    struct session_client *c =
+        restore_fixture_open(&f, "CREATE TABLE t (id int PRIMARY KEY, s text); INSERT INTO t "
+                                 "SELECT i, repeat('x', 20000) FROM generate_series(1, 150) i");
+    PREPARE(c, "TRUNCATE t; INSERT INTO t VALUES (150, 'new')");
+    EXPECT_RUN(c, RESTORE_T "; SELECT s FROM t WHERE id = 150", "t|f|149|1\nnew");
+    PREPARE(c, "DELETE FROM t WHERE id < 150; ALTER TABLE t ADD CHECK (id < 150 OR s = 'new')");
+    EXPECT_RUN(c, RESTORE_T, "t|f|149|1");
+    session_fixture_close(&f.session);
+}
