@@ -341,7 +341,7 @@ def remove(h, t):
 def alter(h, t):
     old, new = h.column(t), f"c{next(h.numbers)}"
     action = h.rng.choice(["add", "line", "rename", "drop", "widen"])
-    if action == "line":
+    if action == "line" and t.replaces:
         t.columns[new] = "float8"
         return [NewField(t.name, new, h.new_time(ERAS[-1] + 9 * DAY), h.node()), *insert(h, t)]
     if action == "rename":
