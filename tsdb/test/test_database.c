@@ -130,3 +130,15 @@ TEST(database, settings_that_are_no_pairs_are_not_decoded)
     }
     buf_deinit(&b);
 }
+
+TEST(database, the_form_of_the_change_log_leaves_out_keep)
+{
+    struct database d = {.name = "d", .retention_ms = 86400000, .history.level_count = 1};
+    struct buf b = {0};
+    database_encode(&d, 2, &b);
+    struct cursor in = cursor_of(buf_bytes(&b));
+    database_decode(&in, 2, &d);
+    EXPECT(!in.bad);
+    EXPECT_UINT(in.size, 0);
+    buf_deinit(&b);
+}
