@@ -71,7 +71,7 @@ def lines():
                 continue
             x, y = rng.random(), rng.random()
             yield f"cpu,host={host},cpu=cpu-total usage_user={40 * x},usage_idle={60 * y} {at}"
-            yield f"mem,host={host} used={int(x * 2**33)}i,total={2**34}i {at}"
+            yield f"mem,host={host} used={int(x * 2**33)}u,total={2**64 - 1}u {at}"
             yield f'system,host={host} load1={4 * x},load5={3 * y},uptime_format="{count} s" {at}'
             yield f"disk,host={host},path=/ used_percent={50 + y} {at}"
             yield f"diskio,host={host},name=sda reads={count}i,read_time={count * 3 + at % 7}i {at}"
@@ -135,6 +135,12 @@ class Panels(unittest.TestCase):
             rows, messages = self.influxql(text)
             self.assertEqual(rows, self.influxql(text, "whole")[0], text)
             self.assertFalse(any(warns for warns, _ in messages), messages)
+
+    def test_unsigned_sums_are_exact_from_history_and_from_single_rows(self):
+        for bucket, start in (("1 day", START), ("1 ns", BOUNDARY)):
+            text = (f"SELECT time_bucket('{bucket}', time), sum(total), max(total) FROM mem"
+                    f" WHERE time >= to_timestamp({start}) GROUP BY 1 ORDER BY 1")
+            self.assertEqual(self.sql(text)[0], self.sql(text, "whole")[0])
 
     def test_the_command_line_warns_of_expired_rows(self):
         for arguments in (["scan", "kept.mem"], ["sql", "-e", "SELECT * FROM kept.mem"]):

@@ -33,7 +33,8 @@ LEVELS = [["1h"], ["1d"], ["5m", "1h"], ["30m", "6h"], ["15m", "1h", "1d"]]
 LONG = "200y"
 HOSTS = ["a", "b", "c", "d"]
 NUMBERS = ["float8", "float4", "int8", "int4", "int2", "numeric(9, 2)"]
-TYPES = [*NUMBERS, "text", "bool"]
+TYPES = [*NUMBERS, "text", "bool", "date"]
+DECLARED = {"numeric(9, 2)", "date"}  # a table with such a column takes no new field from a line
 BUCKETS = ["time_bucket('10 minutes', @)", "time_bucket('1 hour', @)", "time_bucket('1 day', @)",
            "time_bucket('90 minutes', @)", "time_bucket('1 day', @, 'Asia/Kolkata'::text)",
            "time_bucket('1 second', @)", "date_trunc('month', @)", "@::date",
@@ -184,7 +185,7 @@ class Expire:
 
         def has_expired():
             time.sleep(POLL_SECONDS)
-            return not run.succeed(run.own, f"SELECT ts FROM {table} WHERE ts < {literal(due)}").rows
+            return not run.succeed(run.own, f"SELECT 1 FROM {table} WHERE ts < {literal(due)}").rows
         run.cluster.wait("the expiry of old rows", has_expired)
         self.keep.play(run)
         follow_expiry(run, table, before,
@@ -288,7 +289,7 @@ class History:
 
     def value(self, kind):
         number = self.rng.randint(-400, 400)
-        text = {"text": "x" * (number % 40), "bool": number > 0}.get(
+        text = {"text": "x" * (number % 40), "bool": number > 0, "date": f"{2000 + number}-05-06"}.get(
             kind, number if kind.startswith("int") else number / 4)
         return f"{'NULL' if self.chance(0.25) else repr(str(text))}::{kind}"
 
@@ -341,7 +342,7 @@ def remove(h, t):
 def alter(h, t):
     old, new = h.column(t), f"c{next(h.numbers)}"
     action = h.rng.choice(["add", "line", "rename", "drop", "widen"])
-    if action == "line" and t.replaces:
+    if action == "line" and t.replaces and not DECLARED & set(t.columns.values()):
         t.columns[new] = "float8"
         return [NewField(t.name, new, h.new_time(ERAS[-1] + 9 * DAY), h.node()), *insert(h, t)]
     if action == "rename":
@@ -382,7 +383,7 @@ def disturb(h, t):
 def aggregates_of(t, column):
     kind = t.columns[column]
     names = (["sum", "avg", "min", "max"] if kind in NUMBERS else
-             ["bool_and", "bool_or"] if kind == "bool" else [])
+             ["bool_and", "bool_or"] if kind == "bool" else ["min", "max"] * (kind == "date"))
     ends = [f"«{name}({column}{by})¦(array_agg({column} ORDER BY ts {order}){nulls})[1]»"
             for name, order in (("first", "ASC"), ("last", "DESC"))
             for by, nulls in ((", ts", ""), ("", f" FILTER (WHERE {column} IS NOT NULL)"))]

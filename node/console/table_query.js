@@ -45,14 +45,15 @@ function rowConditions(view, range) {
 }
 
 // An aggregate reads the table's history only with a lower bound.
-const allTime = ({ isSeries, isView, time }) =>
+const sinceEver = ({ isSeries, isView, time }) =>
   isSeries && !isView && time.type.startsWith('timestamp') ? [`${quoteName(time.name)} >= '-infinity'`] : [];
 
 // One row with the number of lines, and the size of the longest name. Without a range, it also has the first and the last time,
 // the newest one before 'end', and the time from which the series of that row has enough steps.
 export function surveyQuery(view, range, end) {
   const { table, tags } = view;
-  const from = (...more) => `FROM ${tableName(table)} ${whereClause([...range ? [] : allTime(table), ...rowConditions(view, range), ...more])}`;
+  const from = (...more) =>
+    `FROM ${tableName(table)} ${whereClause([...range ? [] : sinceEver(table), ...rowConditions(view, range), ...more])}`;
   const lines = tags.length === 0 ? 'SELECT 1 AS lines, 0 AS name_size' : 'SELECT count(*) AS lines, max(size) AS name_size ' +
     `FROM (SELECT octet_length(to_json(${seriesKey(tags)})::text) AS size ${from()} GROUP BY ${nameList(tags)}) AS series`;
   if (range) {
@@ -124,7 +125,7 @@ export const rowsQuery = (view, range, order) => [
 export function valuesQuery(view, tag, text) {
   const conditions = tagConditions({ filters: view.filters.filter(([each]) => each !== tag), tags: [tag], search: text });
   return `SELECT ${quoteName(tag)}::text FROM ${tableName(view.table)}
-${whereClause([...allTime(view.table), ...conditions, `${quoteName(tag)} IS NOT NULL`])} GROUP BY 1 ORDER BY 1 LIMIT 50`;
+${whereClause([...sinceEver(view.table), ...conditions, `${quoteName(tag)} IS NOT NULL`])} GROUP BY 1 ORDER BY 1 LIMIT 50`;
 }
 
 // The subject of alert_form.js, or null. The alert watches the newest value of each series.

@@ -55,6 +55,7 @@ struct rollup_use {
     const struct table *view; /* NULL if the scan uses no materialized view */
     uint64_t stored_count;    /* buckets read from the view */
     uint64_t computed_count;  /* buckets computed from rows */
+    bool lacks_aggregates;    /* a bucket from LOAD HISTORY had no value for an aggregate */
 };
 struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s);
 

@@ -75,7 +75,7 @@ static void take_times(struct history_adoption *a, const uint64_t *words, int64_
         if (m->with_nulls && at[0] != 0) {
             uint64_t *time =
                 a->words + (m->function == MEASURE_FIRST ? WORD_EARLIEST : WORD_LATEST);
-            time[0] = words[0];
+            time[0] = 1; /* fewer than the rows, by which a read knows an adopted bucket */
             time[1] = (uint64_t)start + at[2];
         }
         at += rollup_measure_word_count(m);

@@ -34,6 +34,7 @@ struct rollup_plan {
     size_t level_count;
     _Atomic uint64_t stored_count; /* statistics for struct rollup_use */
     _Atomic uint64_t computed_count;
+    atomic_bool lacks_aggregates;
 };
 
 /* Sets r->rollup, which stays NULL if no view helps. It lives in the request's arena. For the two

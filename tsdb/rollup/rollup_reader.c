@@ -70,6 +70,9 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
             is_read[f->columns[k]] = is_read[f->columns[k] + 1] = true;
         }
     }
+    if (r->rollup->is_history) {
+        is_read[0] = is_read[1] = true; /* for check_values() */
+    }
     struct scan_request *own = &l->request;
     *own = (struct scan_request){.table = level->view->store, .from = r->from, .until = r->until};
     size_t word_count = rollup_word_count(d);
@@ -170,12 +173,27 @@ static enum err_code read_rows(struct rollup_reader *r, struct buckets *out, siz
     return code == ERR_OK ? buckets_add(out, group, &r->rows, e) : code;
 }
 
+/* Returns whether a bucket of history has a value for some aggregate. One that LOAD HISTORY has made
+ * may lack aggregates. It counts fewer times, in word 1, than rows, in word 0. */
+static bool check_values(const struct rollup_reader *r, const struct level_reader *l, size_t row)
+{
+    const struct rows_column *columns = l->rows.columns;
+    size_t empty_count = 0;
+    for (size_t i = 0; i < r->request->aggregate_count; i++) {
+        empty_count += columns[l->columns[i]].words[row] == 0 ? 1 : 0;
+    }
+    if (empty_count > 0 && columns[1].words[row] < columns[0].words[row]) {
+        atomic_store_explicit(&r->plan->lacks_aggregates, true, memory_order_relaxed);
+    }
+    return empty_count < r->request->aggregate_count;
+}
+
 static enum err_code add_stored(const struct rollup_reader *r, const struct level_reader *l,
                                 struct buckets *out, size_t group, struct err *e)
 {
     const struct rows *rows = &l->rows;
     for (size_t row = 0; row < rows->count; row++) {
-        if (r->request->predicate_count > 0 && rows->columns[l->columns[0]].words[row] == 0) {
+        if (r->plan->is_history && !check_values(r, l, row) && r->request->predicate_count > 0) {
             continue; /* no row of the bucket passes IS NOT NULL */
         }
         enum err_code code = buckets_add_empty(out, group, rows->times[row], e);
@@ -188,7 +206,7 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
             struct aggregate_state s;
             rollup_state_of_words(&l->stored[i], rows, l->columns[i], row, &s);
             if (l->stored[i].function != a->function) {
-                s = (struct aggregate_state){.count = 1, .extreme = (uint64_t)s.end.time};
+                s = (struct aggregate_state){.count = s.count, .extreme = (uint64_t)s.end.time};
             }
             if (l->further[i].count > 0) {
                 rollup_state_complete(a, rows, l->further[i].columns, row, &s);

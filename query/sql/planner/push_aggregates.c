@@ -237,8 +237,10 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
     bool same = sql_is_by_value(sql_type_storage(column->type)) &&
                 (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
     if (s->scan.history.has_levels) { /* history has no other way to answer these */
-        same |= column->type == SQL_FLOAT4 || form->partial == AGGREGATE_FIRST ||
-                form->partial == AGGREGATE_LAST;
+        size_t source = sql_info(s->program, column)->source;
+        same |= column->type == SQL_FLOAT4 ||
+                value_is_unsigned(s->scan.table->columns[source].type) ||
+                form->partial == AGGREGATE_FIRST || form->partial == AGGREGATE_LAST;
     }
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
 }

@@ -107,6 +107,22 @@ TEST(scan_history, a_view_of_the_user_neither_hides_nor_reads_history)
     session_fixture_close(&f);
 }
 
+TEST(scan_history, an_aggregate_that_a_loaded_view_lacked_warns)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 5, REPLACING_TABLE,
+                           "CREATE MATERIALIZED VIEW days AS SELECT time_bucket('1 day', ts), k, "
+                           "sum(v), first(v, ts) FROM r GROUP BY 1, 2");
+    PREPARE(c, "ALTER TABLE r SET RETENTIONS 30d");
+    lead_and_expire(&f.node);
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 1d FOREVER");
+    PREPARE(c, "ALTER TABLE r LOAD HISTORY FROM days");
+    EXPECT_RUN(c, "SELECT sum(v)" ALL_TIME, NOTICE "736");
+    EXPECT_RUN(c, "SELECT max(v), sum(v)" ALL_TIME " AND v IS NOT NULL", NOTICE WARNING "1|736");
+    session_fixture_close(&f);
+}
+
 static void become_reader(struct session_fixture *f)
 {
     PREPARE(&f->client, "CREATE USER root PASSWORD 'r'");

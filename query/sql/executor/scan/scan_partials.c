@@ -177,11 +177,15 @@ void sql_emit_row_as_partial(struct sql_reader *r, size_t index, size_t place)
         type = sql_stored_type_plain(type.stored, type.precision);
     }
     struct sql_vector column = sql_reader_column(r, place, &type);
+    bool is_unsigned = value_is_unsigned(type.stored);
+    if (sums_words && is_unsigned) {
+        column.values = as_values(r->batch->columns[place].words + r->first);
+    }
     union sql_value *counts = sql_take(&r->op->scratch, r->count * sizeof *counts);
     union sql_value *carries = sql_take(&r->op->scratch, r->count * sizeof *carries);
     for (size_t i = 0; i < r->count; i++) {
         counts[i].integer = !sql_is_null(column, i);
-        carries[i].integer = sums_words && column.values[i].integer < 0 ? -1 : 0;
+        carries[i].integer = sums_words && !is_unsigned && column.values[i].integer < 0 ? -1 : 0;
     }
     emit(r, a->count, counts, NULL);
     emit(r, a->value, column.values, column.nulls);

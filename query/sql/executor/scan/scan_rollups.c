@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Adapts the time range and the buckets of a scan that reads a materialized view
  * (sql/planner/push_rollups.c). */
+#include "sql/core/sql_remarks.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/planner/push_down.h"
 #include "sql/planner/view_buckets.h"
@@ -80,6 +81,14 @@ void sql_count_buckets(struct sql_reader *r)
 {
     struct rollup_use use = tsdb_scan_rollup_use(r->scan);
     struct sql_counts *counts = &r->op->run->counts[r->op->plan->id];
+    if (use.lacks_aggregates && !r->counted.lacks_aggregates) {
+        struct buf text = {0};
+        buf_printf(&text,
+                   "the result may leave out expired rows of \"%.63s\", because their history was "
+                   "loaded from a view that has no value for an aggregate of the query",
+                   r->op->plan->scan.table->name);
+        sql_remark_add(r->op->run->context, SQL_REMARK_INCOMPLETE, &text);
+    }
     if (use.view != NULL) {
         counts->view = use.view;
         counts->stored_buckets += use.stored_count - r->counted.stored_count;
