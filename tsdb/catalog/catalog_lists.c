@@ -51,7 +51,7 @@ static bool is_linked(const struct table *t)
 {
     const struct declarations *d = &t->declared;
     bool is = d->constraint_count > 0 || d->dependency_count > 0 || d->origin_id != 0 ||
-              table_is_rollup(t);
+              (table_is_rollup(t) && !table_is_history(t)); /* a level always fits its table */
     for (size_t i = 0; !is && d->size > 0 && i < table_field_count(t); i++) {
         is = table_field(t, (struct stored_index){i}).declared->sequence_id != 0;
     }

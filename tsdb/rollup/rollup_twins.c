@@ -48,9 +48,9 @@ bool rollup_twin_exists(const struct table *store, uint64_t series_id)
 bool rollups_have_twin(const struct rollups *r, const struct catalog *c, uint64_t source_id,
                        uint64_t series_id)
 {
-    for (size_t i = 0; i < rollups_count(r); i++) {
-        const struct table *view =
-            r->items[i]->source_id == source_id ? catalog_table_of_id(c, r->items[i]->id) : NULL;
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(r, source_id, &at)) != NULL;) {
+        const struct table *view = catalog_table_of_id(c, s->id);
         if (view != NULL && rollup_twin_exists(view->store, series_id)) {
             return true;
         }

@@ -72,6 +72,8 @@ static bool check_unchanged(const struct freeze *f, const struct tsdb_view *v)
         const struct reader *r = f->readers.items[i];
         is_changed |=
             sql_transaction_has_created(f->x->transaction, table_relation_id(r->buckets.view));
+        is_changed |= table_is_history(r->buckets.view) &&
+                      rollups_find(v->version->rollups, r->buckets.view->id) == NULL;
     }
     if (is_changed) {
         sql_fail(f->x->context, SQLSTATE_ACTIVE_SQL_TRANSACTION,

@@ -14,6 +14,8 @@ TEST(keep_clause, an_unfit_policy_is_refused_with_its_reason)
         {"ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER EXCEPT (s)", "one table"},
         {"ALTER TABLE m KEEP ROWS FOR 1d, 1h FOREVER EXCEPT (host)", "the tags"},
         {"CREATE TABLE o (n int); ALTER TABLE o KEEP ROWS FOR 1d, 1h FOREVER", "time-series"},
+        {"CREATE TABLE h (ts timestamptz) WITH (tsdb.hypertable); SELECT drop_chunks('h', now())",
+         "this transaction"},
         {"TABLE \"m@1h\"", "through its table"},
         {"DELETE FROM \"m@1h\"", "through its table"},
         {"DROP MATERIALIZED VIEW \"m@1h\"", "follows its table"},
