@@ -86,10 +86,10 @@ static struct sql_result bind_view(struct sql_binder *b, const struct sql_from *
                                    const struct table *view)
 {
     /* pg_dump names a level of history, and reads no row of it (sql_bucket_tables.h). */
-if (table_is_history(view) && !from->is_target && sql_is_dump_session(b->context)) {
-return (struct sql_result){.plan = sql_one_row(b)};
-}
-struct sql_result result = sql_bind_view(b, view, from->table.position);
+    if (table_is_history(view) && !from->is_target && sql_is_dump_session(b->context)) {
+        return (struct sql_result){.plan = sql_one_row(b)};
+    }
+    struct sql_result result = sql_bind_view(b, view, from->table.position);
     return from->is_target && table_is_rollup(view) ? sql_bind_stored_groups(b, result) : result;
 }
 

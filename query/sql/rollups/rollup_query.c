@@ -102,7 +102,8 @@ static bool find_source(struct analysis *n)
         n->source = relation.stored;
     }
     uint32_t position = s->from != NULL ? s->from->position : s->position;
-    if (n->source == NULL || table_is_history(n->source) || (table_has_row_ids(n->source) && !table_is_rollup(n->source))) {
+    if (n->source == NULL || table_is_history(n->source) ||
+        (table_has_row_ids(n->source) && !table_is_rollup(n->source))) {
         rollup_refuse(n->context, position,
                       "FROM must name a time-series table, a hypertable or a materialized view");
         return advise(n, "Use create_hypertable() on a table with times. Otherwise use a plain "

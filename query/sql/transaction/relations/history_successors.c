@@ -116,7 +116,8 @@ static struct table *make_hidden(const struct view_successors *s, size_t level, 
     return hidden;
 }
 
-void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags, struct rewrite_pace *pace)
+void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
+                             struct rewrite_pace *pace)
 {
     struct sql_execution *x = s->x;
     const struct table *levels[ROLLUP_LEVELS_MAX];

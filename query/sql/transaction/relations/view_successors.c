@@ -242,8 +242,8 @@ void view_successors_load(struct sql_execution *x, const struct table *authority
 }
 
 void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
-                         const struct table *hidden, const struct rollup_tag_source *tags,
-                         struct rewrite_pace *pace, struct history_converter *converter)
+                                  const struct table *hidden, const struct rollup_tag_source *tags,
+                                  struct rewrite_pace *pace, struct history_converter *converter)
 {
     struct sql_context *c = s->x->context;
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);

@@ -49,6 +49,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
                                   const struct table *hidden, const struct rollup_tag_source *tags,
                                   struct rewrite_pace *pace, struct history_converter *converter);
 bool history_successors_need_copy(const struct view_successors *s);
-void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags, struct rewrite_pace *pace);
+void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
+                             struct rewrite_pace *pace);
 
 #endif
