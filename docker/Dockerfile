@@ -22,9 +22,11 @@ RUN export DEBIAN_FRONTEND=noninteractive \
     && groupadd --gid 10001 tidemark \
     && useradd --uid 10001 --gid 10001 --no-create-home --home-dir /var/lib/tidemark \
         --shell /usr/sbin/nologin tidemark \
-    && install -d -o 10001 -g 10001 -m 0750 /var/lib/tidemark /etc/tidemark/secrets
+    && install -d -o 10001 -g 10001 -m 0750 /var/lib/tidemark /etc/tidemark/secrets \
+        /var/lib/tidemark-backup
 
 ENV TIDEMARK_DATA_DIR=/var/lib/tidemark \
+    TIDEMARK_BACKUP_DIRS=/var/lib/tidemark-backup \
     TIDEMARK_LISTEN_CLIENT=0.0.0.0:7070 \
     TIDEMARK_LISTEN_PEER=0.0.0.0:7071 \
     TIDEMARK_LISTEN_HTTP=0.0.0.0:8080 \

@@ -88,6 +88,7 @@ services:
       - "127.0.0.1:${TIDEMARK_SQL_PORT_N1:-26257}:26257"
     volumes:
       - n1:/var/lib/tidemark
+      - backup:/var/lib/tidemark-backup:ro
 
   n2:
     <<: *node
@@ -102,6 +103,7 @@ services:
       - "127.0.0.1:${TIDEMARK_SQL_PORT_N2:-26258}:26257"
     volumes:
       - n2:/var/lib/tidemark
+      - backup:/var/lib/tidemark-backup:ro
 
   n3:
     <<: *node
@@ -116,6 +118,7 @@ services:
       - "127.0.0.1:${TIDEMARK_SQL_PORT_N3:-26259}:26257"
     volumes:
       - n3:/var/lib/tidemark
+      - backup:/var/lib/tidemark-backup:ro
 
   broker:
     <<: *side-service

@@ -127,6 +127,8 @@ spec:
             - {name: TIDEMARK_LOG_FORMAT, value: json}
             - {name: TIDEMARK_CERTS_DIR, value: /etc/tidemark/tls}
             - {name: TIDEMARK_ADMIN_PASSWORD_FILE, value: /etc/tidemark/admin/password}
+            # For RESTORE from the bucket of kubernetes-backup.yaml, once the pods have credentials.
+            - {name: TIDEMARK_ALLOW_BUCKETS, value: "s3://vault/backups"}
             # For the client, as in "kubectl exec tidemark-0 -- tidemark status".
             - {name: TIDEMARK_CA_FILE, value: /etc/tidemark/tls/ca.crt}
             - {name: TIDEMARK_USER, value: admin}

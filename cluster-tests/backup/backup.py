@@ -122,7 +122,7 @@ class Backup(unittest.TestCase):
             done = node.run("backup", "list", self.folder, "--format=json")
             return [each["backup"] for each in json.loads(done.stdout)["backups"]]
 
-        with SqlCluster(PROGRAMS) as node:
+        with SqlCluster(PROGRAMS, 1, [f"--backup-dirs={self.folder}"]) as node:
             load(node, 0, 300)
             backup(node, self.folder)
             load(node, 300, 1)
@@ -139,6 +139,8 @@ class Backup(unittest.TestCase):
             node.run("backup", "verify", earlier)
             self.assertEqual(restored_rows(earlier), rows)
             self.assertEqual(restored_rows(self.folder), rows_of(node))
+            node.psql(f"RESTORE TABLE d.m FROM BACKUP '{earlier}'")
+            self.assertEqual(rows_of(node), rows)
 
             flip(parts_in(self.folder)[-1])
             self.assertIn("nothing was pruned",

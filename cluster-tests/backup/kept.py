@@ -69,6 +69,8 @@ class Standalone(Case):
                 self.create(f"t{i}", count, definition)
                 self.sql(*statement.format(f"t{i}").split(";"))
                 self.expect_cause(cause, f"t{i}")
+                self.assertEqual(self.sql(f"RESTORE TABLE t{i} AS old{i}",
+                                          f"SELECT count(*) FROM old{i} WHERE v > 0"), [(count,)])
         self.sql("SELECT pg_create_restore_point('p')")
         self.assertEqual(self.causes()[-1], ('restore point "p"', ""))
 
@@ -86,6 +88,16 @@ class Standalone(Case):
         self.nodes.write_lines("other", "m v=1 1")
         self.nodes.run("db", "drop", "other", "--cascade", "--yes")
         self.assertEqual(self.causes()[-1], ("drop database", "other.*"))
+
+    def test_lost_history_is_listed_under_its_table(self):
+        self.create("t", 9)
+        self.sql("ALTER TABLE t KEEP ROWS FOR 30d, 1h FOR 90d", "ALTER TABLE t ADD n int",
+                 "ALTER TABLE t KEEP ROWS FOR 30d, 1h FOR 60d", "ALTER TABLE t DROP HISTORY")
+        self.assertEqual(self.causes(), [(cause, "defaultdb.t") for cause in (
+            "shorter retention", "shorter retention", "drop history")])
+        self.create("u", 9)
+        self.sql("ALTER DATABASE defaultdb KEEP ROWS FOR 30d, 1h FOR 90d")
+        self.expect_cause("shorter retention", "u")
 
     def test_harmless_changes_keep_none_and_small_ones_keep_one(self):
         self.create("t", 9, ORDINARY)
@@ -148,6 +160,9 @@ class Cluster(Case):
         self.assertEqual(self.causes(away), kept)
         self.assertTrue(self.nodes.log_lines(away, 0, " installed "))
         self.assertTrue(manifest.exists())
+        index = self.sql("SHOW CHECKPOINTS", node=away)[0][0]
+        self.assertEqual(self.sql(f"RESTORE TABLE t FROM CHECKPOINT {index}",
+                                  "SELECT count(*) FROM t", node=away), [(9,)])
 
         self.nodes.stop(away, signal.SIGKILL)
         self.sql("VACUUM (ERASE) noise", node=other)
@@ -171,6 +186,7 @@ class Clock(Case):
         self.sql("SELECT accept_clock()")
         self.nodes.wait("the expiry", lambda: self.sql("SELECT count(*) FROM t") == [(0,)])
         self.assertEqual(self.causes(), [("drop", "defaultdb.gone"), ("expiry", "defaultdb.t")])
+        self.assertEqual(self.sql("RESTORE TABLE t AS old", "SELECT count(*) FROM old"), [(9,)])
 
 
 if __name__ == "__main__":

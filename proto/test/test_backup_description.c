@@ -93,3 +93,20 @@ TEST(backup_description, a_name_has_at_most_63_bytes)
     EXPECT(backup_file_name_is_valid(bytes_of(name, sizeof name - 1)));
     EXPECT(!backup_file_name_is_valid(bytes_of(name, sizeof name)));
 }
+
+TEST(backup_description, only_an_earlier_backup_has_its_files_further_up)
+{
+    static const char *const cases[][2] = {
+        {"/b", "/b/tsdb"},
+        {"/b/earlier/backup-12/", "/b/tsdb"},
+        {"earlier/backup-1", "tsdb"},
+        {"/b/earlier/2026", "/b/earlier/2026/tsdb"},
+        {"/much-earlier/backup-1", "/much-earlier/backup-1/tsdb"},
+        {"s3://b/earlier/backup-1", "s3://b/earlier/backup-1/tsdb"}};
+    char dir[64];
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        EXPECT_OK(backup_files_dir(cases[i][0], dir, sizeof dir, NULL));
+        EXPECT_STR(dir, cases[i][1]);
+    }
+    EXPECT_ERR(backup_files_dir("/b", dir, strlen("/b/tsdb"), NULL), ERR_RANGE);
+}

@@ -370,3 +370,17 @@ TEST(transaction, ids_stand_in_place_of_keys_values_and_all_series)
     EXPECT_ERR(transaction_read_change(buf_bytes(&body), &change, NULL), ERR_INVALID);
     buf_deinit(&body);
 }
+
+TEST(transaction, a_stamp_has_its_hints_for_kept_checkpoints)
+{
+    for (unsigned bits = 0; bits < 4; bits++) {
+        const struct stamp sent = {.is_wide = (bits & 1) != 0, .is_later_batch = (bits & 2) != 0};
+        struct stamp found;
+        struct buf body = {0};
+        transaction_put_stamp(&body, &sent);
+        EXPECT(transaction_find_stamp(buf_bytes(&body), &found));
+        EXPECT(found.is_wide == sent.is_wide);
+        EXPECT(found.is_later_batch == sent.is_later_batch);
+        buf_deinit(&body);
+    }
+}
