@@ -318,7 +318,7 @@ class Protocols(Case):
         counted = "SELECT sum(count) FROM samples_1h"
         guide = (ROOT / "docs/prometheus.md").read_text()
         self.assertEqual(self.copy("guide", start, "--metrics=up"), (0, 30, ""))
-        statements = re.findall(r"^((?:SELECT|ALTER|CREATE MAT)[^;]*;)", guide, re.MULTILINE)
+        statements = re.findall(r"^((?:SELECT|ALTER TABLE|CREATE MAT)[^;]*;)", guide, re.MULTILINE)
         self.assertEqual(len(statements), 1)
         sql(statements[0] + """CREATE MATERIALIZED VIEW samples_1h RETENTIONS 5y AS
             SELECT time_bucket('1 hour', time), __name__, count(value), last(value, time)

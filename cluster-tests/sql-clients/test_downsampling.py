@@ -228,7 +228,9 @@ class BeforeExpiry(WithViews):
         done = self.run_program("psql", "-XAtq", self.dsn, "-c", drop, "-c", oldest, "-c",
                                 "SELECT count(*) FROM drop_chunks('events', 'infinity')")
         self.assertEqual(done.stdout, "4 days\n0\n")
-        self.assertRegex(done.stderr, r"\A(NOTICE: .* deletes the rows before .*\n){2}\Z")
+        deletes = r"NOTICE: .* deletes the rows before .*\n"
+        self.assertRegex(done.stderr,
+                         rf'\A{deletes}NOTICE: .* expired times .* "hourly" .*\n{deletes}\Z')
         self.expect_copy(self.database)
         self.expect_copy(self.restore_script(self.run_program("pg_dump", self.dsn).stdout))
 

@@ -289,7 +289,8 @@ class History:
 
     def value(self, kind):
         number = self.rng.randint(-400, 400)
-        text = {"text": "x" * (number % 40), "bool": number > 0, "date": f"{2000 + number}-05-06"}.get(
+        text = {"text": "x" * (number % 40), "bool": number > 0,
+                "date": f"{2000 + number}-05-06"}.get(
             kind, number if kind.startswith("int") else number / 4)
         return f"{'NULL' if self.chance(0.25) else repr(str(text))}::{kind}"
 
