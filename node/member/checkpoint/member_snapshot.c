@@ -501,8 +501,8 @@ static void work_swap_log(struct job *job)
 }
 
 /* Opens the tsdb from the installed snapshot, and deletes the older checkpoints at once, except
- * those kept for RESTORE. They are useless, since the control file names the new one and the log begins after it. Another snapshot
- * may arrive before a local checkpoint would remove them. */
+ * those kept for RESTORE. They are useless, since the control file names the new one and the log
+ * begins after it. Another snapshot may arrive before a local checkpoint would remove them. */
 static void work_swap_state(struct job *job)
 {
     struct install_job *j = (struct install_job *)job;

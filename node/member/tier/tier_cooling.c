@@ -17,7 +17,7 @@ enum {
     PROPOSALS_MAX = 3, /* how often a step that does not take effect is proposed */
     FAILURES_SHOWN = 2,
     /* A step lists the extents of its part, so these steps can fill a CHECKPOINT entry. Those of
- * thawing and deleting are limited by count, and fit in the rest. */
+     * thawing and deleting are limited by count, and fit in the rest. */
     STEPS_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 8 * 7,
     EXTENTS_SIZE_MAX = STEPS_SIZE_MAX - LIMIT_KIB,
 };
