@@ -241,7 +241,7 @@ class OneNode(Case):
             other.execute("LOCK TABLE t")
             canceled = pool.submit(self.fails, "57014", "RESTORE TABLE t")
             self.cluster.wait("the wait for the lock", lambda: self.cluster.psql(
-                "SELECT pid FROM pg_locks WHERE NOT granted", self.node, self.database))
+                "SELECT pid FROM pg_locks WHERE NOT granted", self.node, self.database) != "")
             self.connection.cancel()
             canceled.result()
         self.connect(self.node)

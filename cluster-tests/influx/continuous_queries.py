@@ -176,6 +176,7 @@ class Statements(Case):
         end = int(time.time()) + 2
         self.wait("two missed runs", lambda: time.time() > end)
         self.nodes.start(other)
+        self.node = self.nodes.await_leader()
         self.await_now("y")
 
 
