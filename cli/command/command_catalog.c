@@ -228,6 +228,22 @@ static enum cli_exit run_table_create(struct cli *cli)
     return exit;
 }
 
+/* Whether --retention is the table's first one, or shorter than its present one. */
+static bool shortens_retention(struct cli *cli, const struct cli_table *name)
+{
+    const char *wanted = flag_text(cli->flags, "retention");
+    uint64_t wanted_ms = 0;
+    struct table_lookup before;
+    struct err e = {0};
+    if (wanted == NULL || table_read_retention(wanted, &wanted_ms, &e) != ERR_OK ||
+        wanted_ms == 0 || table_lookup(cli, name, false, &before, &e) != ERR_OK) {
+        return false; /* the change itself reports any error */
+    }
+    bool shortens = before.table->retention_ms == 0 || wanted_ms < before.table->retention_ms;
+    table_lookup_deinit(&before);
+    return shortens;
+}
+
 static enum cli_exit run_table_alter(struct cli *cli)
 {
     struct cli_table name;
@@ -242,9 +258,16 @@ static enum cli_exit run_table_alter(struct cli *cli)
                       flag_is_set(cli->flags, "version") ? flag_uint(cli->flags, "version") : 0);
         code = table_put_change(&message, cli->flags, &echo, &e);
     }
+    bool shortens = code == ERR_OK && shortens_retention(cli, &name);
     enum cli_exit exit = code != ERR_OK ? cli_usage(cli, "%s", e.text)
                                         : cli_change(cli, "/tidemark.v1.Admin/AlterTable", &message,
                                                      echo, "altered");
+    if (exit == CLI_OK && shortens) {
+        (void)fprintf(cli->err,
+                      "tidemark: warning: rows of '%s.%s' older than %s will expire. A longer "
+                      "retention does not bring them back\n",
+                      name.database, name.table, flag_text(cli->flags, "retention"));
+    }
     buf_deinit(&message);
     return exit;
 }

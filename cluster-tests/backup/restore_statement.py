@@ -104,6 +104,28 @@ class Case(unittest.TestCase):
 
 
 class OneNode(Case):
+    def test_keys_that_were_reused_after_a_truncation_are_reported(self):
+        self.sql("CREATE TABLE t (id serial PRIMARY KEY, v int)",
+                 "INSERT INTO t (v) VALUES (1), (2)")
+        self.mistake("TRUNCATE t RESTART IDENTITY")
+        self.sql("INSERT INTO t (v) VALUES (3)")
+        self.assertEqual(self.restore()["t"], (False, 1, 1))
+        self.said("have the key of a live row.*unused name")
+
+    def test_misdirected_statements_get_advice(self):
+        self.sql(REPLACING, "CREATE VIEW v AS TABLE t")
+        self.mistake("DROP TABLE t CASCADE")
+        self.fails("42P01", "RESTORE VIEW v", "Restore it first")
+        self.fails("42704", "RESTORE TABLE other.t", 'in database "other"')
+        for rest in ("FROM '/b'", "FROM CHECKPOINT 1 AS u"):
+            self.fails("42601", f"RESTORE TABLE t {rest}", "AS new")
+
+    def test_the_client_warns_of_a_shorter_retention(self):
+        self.sql(REPLACING)
+        for period, warns in (("9d", True), ("2d", True), ("3d", False), ("0", False)):
+            done = self.cluster.run("table", "alter", f"{self.database}.t", "--retention", period)
+            self.assertEqual("will expire" in done.stderr, warns, done.stderr)
+
     def test_a_drop_right_after_an_insert_survives_the_leader(self):
         self.sql(REPLACING, FILL)
         before = self.contents()

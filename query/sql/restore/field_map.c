@@ -42,11 +42,22 @@ static bool find_live(const struct field_map *m, const struct restorer *r, struc
     return has_name;
 }
 
+/* The digits after the second that a timestamp field may have. */
+static uint32_t digits_of(const struct table *t, struct table_field f)
+{
+    return f.declared->type_oid != 0 && f.declared->modifier >= 0 ? (uint32_t)f.declared->modifier
+                                                                  : t->precision;
+}
+
 static bool can_convert(const struct field_map *m, struct table_field old, struct table_field live)
 {
     if ((declared_is_encoded(old.declared) || declared_is_encoded(live.declared)) &&
         (old.declared->type_oid != live.declared->type_oid ||
          old.declared->modifier != live.declared->modifier)) {
+        return false;
+    }
+    if (old.type == VALUE_TIMESTAMP && live.type == old.type &&
+        digits_of(m->old, old) > digits_of(m->live, live)) {
         return false;
     }
     if (old.type == VALUE_TIMESTAMP && m->old->precision != m->live->precision) {

@@ -60,6 +60,17 @@ static uint64_t choose_in(const struct restorer *r, const struct kept_list *l)
     return k != NULL ? k->index : 0;
 }
 
+static void fail_without_checkpoint(const struct restorer *r)
+{
+    struct sql_context *c = r->x->context;
+    const char *place = restore_is_of_database(r)
+                            ? ""
+                            : sql_printf(r->x->arena, " in database \"%s\"", r->old_database);
+    sql_fail(c, SQLSTATE_UNDEFINED_OBJECT, "no checkpoint is kept for a change of \"%s\"%s",
+             r->tree->name.name, place);
+    sql_hint(c, "Choose one of SHOW CHECKPOINTS with FROM CHECKPOINT id, or use FROM BACKUP.");
+}
+
 /* The other members are asked too, because this node may have missed or released the newest. */
 uint64_t restore_choose_checkpoint(struct restorer *r)
 {
@@ -75,9 +86,7 @@ uint64_t restore_choose_checkpoint(struct restorer *r)
                                                                                          : index;
     }
     if (index == 0) {
-        sql_fail(c, SQLSTATE_UNDEFINED_OBJECT, "no checkpoint is kept for a change of \"%s\"",
-                 r->tree->name.name);
-        sql_hint(c, "Choose one of SHOW CHECKPOINTS with FROM CHECKPOINT id, or use FROM BACKUP.");
+        fail_without_checkpoint(r);
     }
     return index;
 }
@@ -141,7 +150,8 @@ void restore_describe_choice(struct restorer *r)
     list_older(r, k);
 }
 
-bool restore_precedes_update(const struct restorer *r, const struct table *old)
+/* The kinds of the changes of the table for which the source was kept, as bits. */
+static uint32_t changes_of(const struct restorer *r, const struct table *old)
 {
     const struct kept_checkpoint *k = kept_list_find(&r->kept, r->source.index);
     uint32_t kinds = 0;
@@ -149,6 +159,17 @@ bool restore_precedes_update(const struct restorer *r, const struct table *old)
         const struct kept_cause *cause = &k->causes.items[i];
         kinds |= cause->relation_id == table_relation_id(old) ? 1U << cause->kind : 0;
     }
+    return kinds;
+}
+
+bool restore_precedes_truncation(const struct restorer *r, const struct table *old)
+{
+    return (changes_of(r, old) & 1U << KEPT_TRUNCATE) != 0;
+}
+
+bool restore_precedes_update(const struct restorer *r, const struct table *old)
+{
+    uint32_t kinds = changes_of(r, old);
     return kinds != 0 && (kinds & ~(1U << KEPT_UPDATE | 1U << KEPT_REWRITE)) == 0;
 }
 

@@ -143,6 +143,9 @@ void restore_create(struct restorer *r, struct restore_item *item)
         sql_print_relation(r->old_arena, t, true, &text);
         buf_printf(&text, "%s", table_is_rollup(t) ? " WITH NO DATA" : "");
         restore_execute(r, sql_keep_buf(r->x->arena, &text));
+        if (sqlstate_is(r->x->context->error.state, SQLSTATE_UNDEFINED_TABLE)) {
+            sql_hint(r->x->context, "The view reads that relation. Restore it first.");
+        }
     }
     table_unref(t);
 }

@@ -143,10 +143,12 @@ static void warn_of_skipped_rows(struct restorer *r, const struct restore_item *
     }
     const struct table *live = restore_find_live(r, item->name);
     if (item->present_count > 0 && table_is_base_table(item->old) && live != NULL &&
-        !restore_is_same(r, item->old, live)) {
-        RESTORE_NOTICE(
-            r, "%" PRIu64 " old rows of \"%s\" have the key of a live row, which keeps its values",
-            item->present_count, item->name);
+        (!restore_is_same(r, item->old, live) || restore_precedes_truncation(r, item->old))) {
+        RESTORE_NOTICE(r,
+                       "%" PRIu64
+                       " old rows of \"%s\" have the key of a live row, which keeps its values: "
+                       "use AS with an unused name to see them",
+                       item->present_count, item->name);
     }
     if (item->displaced_count > 0) {
         RESTORE_WARN(r,

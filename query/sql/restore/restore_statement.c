@@ -53,6 +53,12 @@ static void *parse(struct sql_parser *p, enum sql_relation_kind kind)
                                         "nodelocal://1/PATH or s3://BUCKET/PREFIX.");
         }
     }
+    if (!sql_failed(p->arena->context) && (sql_at(p, "from") || sql_at(p, "as"))) {
+        sql_fail_at(p->arena->context, p->token.position, SQLSTATE_SYNTAX_ERROR,
+                    "syntax error at or near \"%s\"", p->token.text);
+        sql_hint(p->arena->context,
+                 "Write name [AS new] [FROM CHECKPOINT id | FROM BACKUP 'place'].");
+    }
     return tree;
 }
 

@@ -117,6 +117,7 @@ uint64_t restore_choose_checkpoint(struct restorer *r);
 void restore_describe_choice(struct restorer *r);
 /* Whether the source was kept for the table only because its values were changed. */
 bool restore_precedes_update(const struct restorer *r, const struct table *old);
+bool restore_precedes_truncation(const struct restorer *r, const struct table *old);
 bool restore_precedes_shortening(const struct restorer *r);
 /* Adds another member that keeps the checkpoint to the statement's error. */
 void restore_name_other_node(struct restorer *r, uint64_t index);

@@ -16,6 +16,21 @@ TEST(field_map, wider_fields_take_the_old_values)
     session_fixture_close(&f.session);
 }
 
+TEST(field_map, a_time_with_fewer_digits_is_a_conflict)
+{
+    struct restore_fixture f;
+    struct session_client *c = restore_fixture_open(
+        &f, "CREATE TABLE t (k int PRIMARY KEY, a timestamptz, b timestamptz(2)); "
+            "INSERT INTO t VALUES (1, now(), now())");
+    PREPARE(c, "DROP TABLE t");
+    PREPARE(c, "CREATE TABLE t (k int PRIMARY KEY, a timestamptz(0), b timestamptz(2))");
+    EXPECT_RUN(c, RESTORE_T, "ERROR 42804");
+    PREPARE(c, "DROP TABLE t");
+    PREPARE(c, "CREATE TABLE t (k int PRIMARY KEY, a timestamptz(6), b timestamptz)");
+    EXPECT_RUN(c, RESTORE_T, "t|f|1|0");
+    session_fixture_close(&f.session);
+}
+
 TEST(field_map, another_scale_or_key_is_a_conflict)
 {
     struct restore_fixture f;
