@@ -4,8 +4,8 @@
 #include "tsdb/transaction/transaction_survey.h"
 
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "tsdb/apply/future_rows.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_store.h"
@@ -357,6 +357,17 @@ typedef enum err_code step_survey(struct transaction_survey *s, const struct ste
 #define SURVEY(kind, number, version, form, action, rights, survey, ...) [kind] = (survey),
 static step_survey *const surveys[] = {STEP_LIST(SURVEY)};
 
+/* Only a view with ended series takes tombstones of its own (rollup_store.h). */
+static bool has_ended_twins(const struct catalog *c)
+{
+    for (size_t i = 0; i < catalog_list_count(c, CATALOG_ROLLUPS); i++) {
+        if (series_set_ended(catalog_list_at(c, CATALOG_ROLLUPS, i)->series) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
 enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes body, struct err *e)
 {
     struct cursor c = cursor_of(body);
@@ -379,7 +390,7 @@ enum err_code transaction_survey_run(struct transaction_survey *s, struct bytes 
     }
     size_t tombstone_count = s->table_delete_count + s->walk.lost_floor_count;
     if (code == ERR_OK && tombstone_count > LIMIT_TOMBSTONES - STORE_TOMBSTONES_MAX &&
-        catalog_cluster_version(s->walk.catalog) >= CLUSTER_VERSION_5) {
+        has_ended_twins(s->walk.catalog)) {
         code = err_set(e, ERR_RANGE,
                        "a transaction may have at most %d range deletes and longer retentions: "
                        "commit the changes in several transactions",
