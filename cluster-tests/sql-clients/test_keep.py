@@ -86,6 +86,45 @@ class Keep(fixture.ClientTest):
             self.assertEqual(self.cluster.psql(definitions, self.node, copy),
                              self.query(definitions))
 
+    def messages(self, text):
+        return self.run_program("psql", "-Xq", "-f-", self.dsn, stdin=text).stderr
+
+    def test_mistakes_are_explained(self):
+        self.query(f"ALTER DATABASE {self.database} {KEEP}")
+        write(self.cluster, self.node, self.database, STAGES[0])
+        keep = "ALTER TABLE air KEEP ROWS FOR 30d"
+        for text, message in (
+                (f"{keep}, 1mon FOREVER", "calendar months"),
+                (f"{keep}, '1 Year' FOREVER", "calendar months"),
+                (f"{keep}, 0s FOREVER", "the width of a level"),
+                (f"{keep} 1h FOREVER", "needs a comma"),
+                (f"{keep}, 1h FOR 40d, 1 day FOR EVER", "1h was kept for 60d"),
+                (f"ALTER DATABASE {self.database} KEEP ROWS FOR 1d, 1h FOR 60d, 1d FOR 70d",
+                 "1d was kept for ever"),
+                ("ALTER TABLE air LOAD HISTORY v", 'Expected "from"'),
+                ("""CREATE MATERIALIZED VIEW v AS SELECT time_bucket('1h', time, interval '30m'),
+                    max(heat) FROM air GROUP BY 1; ALTER TABLE air LOAD HISTORY FROM v""",
+                 "no offset"),
+                ("""CREATE TABLE own (ts timestamptz PRIMARY KEY, v int)
+                    WITH (keep = 'ROWS FOR 2d, 1h FOREVER')""", "expire after 2d")):
+            with self.subTest(text):
+                self.assertIn(message, self.messages(text))
+
+    def test_restore_warns_of_history_that_stays_expired(self):
+        for stage in STAGES:
+            write(self.cluster, self.node, self.database, stage)
+        total = "SELECT count(*) FROM water WHERE time > '-infinity'"
+        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 1d, 1h FOREVER")
+        expire(self.cluster, self.node, self.database)
+        self.query("ALTER TABLE water KEEP ROWS FOR 1d, 1h FOR 5d")
+        self.query("CHECKPOINT")
+        self.query("ALTER TABLE water SET (retention_start = '2000-01-01')")
+        self.cluster.wait("the expiry", lambda: self.query(f"CHECKPOINT; {total}") == "0")
+        self.assertIn('buckets of "water@1h" have expired', self.messages("RESTORE TABLE water"))
+        self.query("ALTER TABLE water KEEP ROWS FOR 1d, 1h FOREVER")
+        self.assertNotIn("have expired", self.messages("RESTORE TABLE water"))
+        self.assertEqual(self.query(total), "200")
+
 
 if __name__ == "__main__":
     fixture.main()

@@ -62,7 +62,8 @@ static bool find_readable(struct sql_binder *b, struct sql_table_name name, stru
     /* A sequence is not checked here. The functions that read it check the rights, which may be
      * those on its owning table. */
     return b->home != NULL || table_is_sequence(r->stored) ||
-           sql_need_scan(c, r->stored->database, r->stored->name, name.position);
+           sql_need_scan(c, r->stored->database, sql_history_table(c, r->stored)->name,
+                         name.position);
 }
 
 /* A sequence reads as one row with its counter. */

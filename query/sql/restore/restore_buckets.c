@@ -215,6 +215,37 @@ static void copy_some(struct bucket_copy *k, const struct tsdb_view *v, const st
     buf_deinit(&key);
 }
 
+/* Warns if the old level has a bucket before the cutoff of the live one. */
+static void warn_of_expired(struct bucket_copy *k)
+{
+    const struct table *live = k->map.live;
+    if (!table_is_history(live) || live->time_floor == INT64_MIN) {
+        return;
+    }
+    const struct time_range times = {k->old->time_floor,
+                                     bucket_map_old_time(&k->map, live->time_floor - 1)};
+    struct bucket_walk walk;
+    bucket_walk_init(&walk, k->restorer->x->context, k->source->view, k->old, k->old->id);
+    struct series_cursor *all =
+        series_cursor_open(k->source->view, k->map.fields.old, series_all());
+    for (const struct series *s = series_cursor_next(all);
+         s != NULL && times.first <= times.last && restore_source_continue(k->source);
+         s = series_cursor_next(all)) {
+        bucket_walk_begin(&walk, s, times);
+        if (bucket_walk_seek(&walk, INT64_MIN) != BUCKET_WALK_END) {
+            RESTORE_WARN(k->restorer,
+                         "the oldest buckets of \"%s\" have expired, and are not restored: extend "
+                         "that level with KEEP and repeat the statement, or use AS",
+                         live->name);
+            break;
+        }
+    }
+    struct err e;
+    (void)(walk.failure.code == ERR_OK || restore_source_fail(k->source, &walk.failure));
+    bucket_walk_deinit(&walk);
+    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || restore_source_fail(k->source, &e));
+}
+
 bool restore_buckets(const struct restore_source *s, struct restore_item *item,
                      const struct table *old)
 {
@@ -234,6 +265,7 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
         }
         bool fits = bucket_map_init(&k.map, s, old, v->version->catalog, view);
         if (fits && is_first) {
+            warn_of_expired(&k);
             raise_boundary(&k, v);
             await_recomputation(&k, v);
         } else if (fits) {

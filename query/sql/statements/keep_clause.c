@@ -2,6 +2,8 @@
 /* Parses and prints the clause KEEP, and applies it to a database. */
 #include "sql/statements/keep_clause.h"
 
+#include <ctype.h>
+
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
@@ -18,7 +20,7 @@ static void refuse(struct sql_parser *p, uint32_t position, const char *reason)
     sql_fail_at(p->arena->context, position, SQLSTATE_INVALID_PARAMETER_VALUE, "%s", reason);
 }
 
-static uint64_t parse_period(struct sql_parser *p)
+static uint64_t parse_period(struct sql_parser *p, const char *reason_if_zero)
 {
     uint32_t position = p->token.position;
     const char *warning = p->warning;
@@ -27,18 +29,35 @@ static uint64_t parse_period(struct sql_parser *p)
         p->warning = warning;
         refuse(p, position, "the unit M is ambiguous: write mon for months, or m for minutes");
     } else if (ms == 0) {
-        refuse(p, position, "a period of KEEP cannot be 0: write FOREVER to keep all data");
+        refuse(p, position, reason_if_zero);
     }
     return ms;
 }
 
 static uint64_t parse_span(struct sql_parser *p)
 {
-    if (sql_accept(p, "forever")) {
+    if (sql_accept(p, "forever") || sql_accept(p, "for ever")) {
         return 0;
     }
     sql_expect(p, "for");
-    return parse_period(p);
+    return parse_period(p, "a period of KEEP cannot be 0: write FOREVER to keep all data");
+}
+
+/* Of all units, only months contain "mo" and only years begin with "y". */
+static uint64_t parse_width(struct sql_parser *p)
+{
+    uint32_t position = p->token.position;
+    uint64_t ms = parse_period(p, "the width of a level of history cannot be 0");
+    for (size_t i = position; i < p->previous_end && !sql_failed(p->arena->context); i++) {
+        int before = tolower(p->text.data[i - 1]);
+        int letter = tolower(p->text.data[i]);
+        if ((before == 'm' && letter == 'o') || (!isalpha(before) && letter == 'y')) {
+            refuse(p, position,
+                   "a level of history cannot follow calendar months or years: keep a level of 1d, "
+                   "which queries can group by month or year");
+        }
+    }
+    return ms;
 }
 
 static void parse_level(struct sql_parser *p, struct keep_clause *k)
@@ -51,7 +70,7 @@ static void parse_level(struct sql_parser *p, struct keep_clause *k)
     }
     size_t i = k->policy.level_count++;
     struct history_period *level = &k->policy.levels[i];
-    level->width_ms = parse_period(p);
+    level->width_ms = parse_width(p);
     level->retention_ms = parse_span(p);
     struct err e;
     if (history_policy_check(&k->policy, &e) != ERR_OK ||
@@ -73,7 +92,9 @@ const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
     while (!sql_failed(c) && sql_accept(p, ",")) {
         parse_level(p, k);
     }
-    if (k->policy.level_count == 0) {
+    if (p->token.kind == SQL_TOKEN_NUMBER) {
+        refuse(p, p->token.position, "KEEP needs a comma before each level of history");
+    } else if (k->policy.level_count == 0) {
         refuse(p, p->token.position,
                "KEEP needs a level of history, as in KEEP ROWS FOR 30d, 1h FOR 5y. Without "
                "history, use SET RETENTIONS");
@@ -123,6 +144,33 @@ void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k)
                            "rows older than %s begin to expire in a day, once their history is "
                            "stored. Load old rows before then",
                            sql_keep_buf(x->arena, &period));
+    }
+}
+
+static const char *period_text(struct sql_arena *a, uint64_t ms)
+{
+    struct buf text = {0};
+    history_print_period(ms, &text);
+    return sql_keep_buf(a, &text);
+}
+
+void keep_tell_of_shortening(struct sql_execution *x, const struct history_policy *old,
+                             const struct keep_clause *k)
+{
+    for (size_t i = 0, at = 0; i < k->policy.level_count && at < old->level_count; i++) {
+        const struct history_period *level = &k->policy.levels[i];
+        if (level->width_ms != old->levels[at].width_ms) {
+            continue;
+        }
+        uint64_t old_ms = old->levels[at++].retention_ms;
+        if (level->retention_ms > 0 && (old_ms == 0 || old_ms > level->retention_ms)) {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                               "the level %s was kept for %s, and its history older than %s will "
+                               "now expire. To prevent that, correct KEEP within a day",
+                               period_text(x->arena, level->width_ms),
+                               old_ms > 0 ? period_text(x->arena, old_ms) : "ever",
+                               period_text(x->arena, level->retention_ms));
+        }
     }
 }
 
@@ -189,6 +237,9 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     if (d == NULL || d->retention_ms != k->rows_ms ||
         !history_policy_has_same_levels(&d->history, &k->policy)) {
         keep_tell_of_start(x, k);
+    }
+    if (d != NULL) {
+        keep_tell_of_shortening(x, &d->history, k);
     }
     struct table_range range = catalog_tables_of(before, bytes_str(name));
     for (size_t i = range.first; i < range.end; i++) {

@@ -23,6 +23,9 @@ bool keep_is_available(struct sql_context *c);
 /* The retention start that a changed KEEP sets, which is a day ahead. */
 uint64_t keep_start_ms(const struct sql_context *c);
 void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k);
+/* Warns of each level that 'k' keeps for less time than 'old'. */
+void keep_tell_of_shortening(struct sql_execution *x, const struct history_policy *old,
+                             const struct keep_clause *k);
 /* Says that the rows of the table or database 'name' still expire after DROP HISTORY. */
 void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms);
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k);

@@ -19,7 +19,8 @@ bool alter_history_parse(struct sql_parser *p, struct alter_table *alter)
     struct alter_history *h = sql_new(p->arena, 1, sizeof *h);
     if (sql_accept(p, "keep")) {
         h->keep = keep_clause_parse(p, true);
-    } else if (sql_accept(p, "load history from")) {
+    } else if (sql_accept(p, "load history")) {
+        sql_expect(p, "from");
         h->view = sql_parse_table_name(p);
     } else if (sql_accept(p, "set ( retention_start")) {
         h->retention_start = parse_option_value(p);
@@ -92,6 +93,7 @@ static void run_keep(struct table_draft *d, const struct keep_clause *k)
     }
     if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) != NULL && has_changed) {
         keep_tell_of_start(d->x, k);
+        keep_tell_of_shortening(d->x, &d->before->declared.history, k);
         tell_of_columns(d);
     }
 }

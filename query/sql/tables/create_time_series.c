@@ -2,6 +2,7 @@
 /* CREATE TABLE with PRIMARY TAGS, or with a time in its PRIMARY KEY. */
 #include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
+#include "sql/statements/keep_clause.h"
 #include "sql/tables/alter_history.h"
 
 struct time_series {
@@ -138,10 +139,15 @@ static bool create(const struct time_series *s)
 
 static void explain(const struct time_series *s)
 {
+    const char *const *options = s->tree->options;
+    const char *text = options[options[OPTION_KEEP] != NULL ? OPTION_KEEP : OPTION_INHERITED_KEEP];
+    const struct keep_clause *k =
+        text != NULL ? keep_clause_of_text(s->x->arena, text, true) : NULL;
+    uint64_t ms = k != NULL && k->policy.level_count > 0 ? k->rows_ms : retention_of(s);
     struct buf retention = {0};
-    buf_printf(&retention, retention_of(s) > 0 ? "expire after " : "are kept for ever");
-    if (retention_of(s) > 0) {
-        sql_print_period(retention_of(s), &retention);
+    buf_printf(&retention, ms > 0 ? "expire after " : "are kept for ever");
+    if (ms > 0) {
+        sql_print_period(ms, &retention);
     }
     struct buf cure = {0};
     if (!s->tree->has_primary_tags) {

@@ -99,7 +99,8 @@ static void load_levels(const struct load *l)
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                  "\"%.63s\" has no level of history that consists of whole buckets of \"%.63s\"",
                  l->table->name, l->view->name);
-        sql_hint(c, "Add a level with the width of the view, with ALTER TABLE ... KEEP.");
+        sql_hint(c, "Add a level with the width of the view, with ALTER TABLE ... KEEP. Levels "
+                    "have no offset or time zone, so keep a view whose buckets are shifted.");
         return;
     }
     if (frozen_end(l) == INT64_MIN) {

@@ -231,6 +231,18 @@ TEST(materialized_views, follow_a_rename_but_keep_the_types_of_their_columns)
     session_fixture_close(&f);
 }
 
+TEST(materialized_views, a_dump_names_a_level_of_history_with_the_rights_of_its_table)
+{
+    struct access_fixture f;
+    access_fixture_open_at(&f, 5);
+    PREPARE(&f.root, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER");
+    PREPARE(&f.ann, "SELECT set_config('search_path', '', false)");
+    EXPECT_CONTAINS(session_run(&f.ann, "SELECT 1 FROM public.\"t@1h\" WHERE false"), "ERROR");
+    PREPARE(&f.root, "GRANT SELECT ON t TO ann");
+    EXPECT_RUN(&f.ann, "SELECT 1 FROM public.\"t@1h\" WHERE false", "");
+    access_fixture_close(&f);
+}
+
 TEST(materialized_views, show_a_reader_neither_the_table_nor_the_other_series)
 {
     static const char *const cases[][2] = {
