@@ -92,7 +92,7 @@ const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
     while (!sql_failed(c) && sql_accept(p, ",")) {
         parse_level(p, k);
     }
-    if (p->token.kind == SQL_TOKEN_NUMBER) {
+    if (p->token.kind != SQL_TOKEN_END && isdigit((unsigned char)p->token.text[0])) {
         refuse(p, p->token.position, "KEEP needs a comma before each level of history");
     } else if (k->policy.level_count == 0) {
         refuse(p, p->token.position,
