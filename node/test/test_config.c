@@ -104,6 +104,7 @@ static const struct sample samples[] = {
     {"name", {"a", "b", "c"}, false},
     {"data-dir", {"a", "b", "c"}, false},
     {"external-dir", {"a", "b", "c"}, false},
+    {"backup-dirs", {"/a", "/b,/c", "/c"}, false},
     {"allow-buckets", {"s3://abc", "s3://abc/x,s3://def", "s3://def"}, false},
     {"object-credentials", {"a", "b", "c"}, false},
     {"instance-role", {"true", "false", "true"}, true},
@@ -635,6 +636,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "name = n1                         # default (from advertise-peer)\n"
                "data-dir = tidemark-data          # default\n"
                "external-dir = tidemark-data/extern # default (extern in data-dir)\n"
+               "backup-dirs =                     # default (none)\n"
                "alertmanager =                    # default (none)\n"
                "webhook =                         # default (none)\n"
                "notify-health =                   # default (none)\n"
