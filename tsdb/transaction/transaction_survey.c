@@ -439,7 +439,7 @@ size_t transaction_survey_run_end(const struct transaction_survey *s, const stru
     for (; row < w->row_count; row++) {
         const struct write_series *series = write_batch_series(w, row);
         int64_t time = write_batch_time(w, row);
-        if (series != marked && s->later_tombstones != NULL) {
+        if ((row == from || series != marked) && s->later_tombstones != NULL) {
             marked = series;
             row_tombstones_find(s->later_tombstones, id_of(s, w->table, series->hash, series->key),
                                 &tombstones);

@@ -271,6 +271,16 @@ static void export_rules(struct sql_execution *x, struct buf *meta)
     }
 }
 
+static void warn_of_history(struct sql_execution *x, const struct table *t)
+{
+    const struct export_tree *tree = x->tree;
+    if (table_has_history(t) && (tree->is_parquet || tree->database == NULL)) {
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "the history of \"%s\" is left out; export the database as CSV to keep it", t->name);
+    }
+}
+
 /* meta.sql comes last, because it holds the number of rows of each table. */
 static uint64_t export_tables(struct exporter *e)
 {
@@ -307,12 +317,7 @@ static uint64_t export_tables(struct exporter *e)
                                "to keep their buckets",
                                t->name);
         }
-        if (table_has_history(t) && (tree->is_parquet || tree->database == NULL)) {
-            sql_session_notice(
-                e->x->session, "WARNING", SQLSTATE_WARNING,
-                "the history of \"%s\" is left out; export the database as CSV to keep it",
-                t->name);
-        }
+        warn_of_history(e->x, t);
         uint64_t rows = (tree->is_parquet ? export_parquet_table : export_table_rows)(e, t, dir);
         print_count(t, rows, &meta);
         total += rows;

@@ -310,14 +310,15 @@ static void find_keys(struct sql_execution *x, const struct sql_bucket_remains *
             rows.series[rows.count] = copies[rows.count];
             rows.times[rows.count] = (int64_t)rows.count;
         }
+        size_t copy_count = rows.count;
         (void)test_rows(x, t, r->of_tags, &rows, passed);
-        for (size_t i = 0; i < rows.count; i++) {
+        for (size_t i = 0; i < copy_count; i++) {
             if (passed[i]) {
                 rollup_change_put_key(keys, copies[i]->key);
             }
             series_unref(copies[i]);
         }
-        has_more = rows.count == TESTED_ROWS_MAX;
+        has_more = copy_count == TESTED_ROWS_MAX;
     }
     struct err e;
     if (series_cursor_close(cursor, ERR_OK, &e) != ERR_OK) {

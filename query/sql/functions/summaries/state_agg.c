@@ -6,6 +6,7 @@
  *   period:  state value | its end minus its start, as codes: signed | another follows u8 */
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/functions/summaries/sql_summary.h"
 #include "sql/functions/time/sql_timeline.h"
@@ -57,6 +58,7 @@ static bool check_kind(struct sql_call *call, const struct period *p, bool is_in
 
 static bool add_period(struct sql_call *call, struct sql_space *s, struct period p)
 {
+    CHECK(s->size == 0 || s->data != NULL);
     return (s->size == 0 || check_kind(call, periods_of(s).items, p.is_integer)) &&
            sql_space_append(call, s, bytes_of(&p, sizeof p));
 }
