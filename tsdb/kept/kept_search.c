@@ -34,7 +34,7 @@ struct search {
 /* Whether the checkpoint before the command has the table, and users can see it. */
 static bool is_protected(const struct search *s, const struct table *t)
 {
-    return t != NULL && !t->declared.is_filling && !database_is_hidden(bytes_str(t->database)) &&
+    return !t->declared.is_filling && !database_is_hidden(bytes_str(t->database)) &&
            (s->index == 0 || t->index_created <= s->checkpoint_index || t->declared.origin_id != 0);
 }
 
@@ -48,7 +48,7 @@ static const struct table *find_table(const struct search *s, struct bytes datab
                 ? catalog_relation(s->before->catalog, table_relation_id(t))
                 : NULL;
     }
-    return is_protected(s, t) && series_set_total(t->series) > 0 ? t : NULL;
+    return t != NULL && is_protected(s, t) && series_set_total(t->series) > 0 ? t : NULL;
 }
 
 static uint64_t estimate(struct search *s, const struct table *t, int64_t first, int64_t last)
