@@ -41,7 +41,8 @@ TEST(node_client, makes_the_request_that_the_definition_describes)
 static struct buf answer(uint64_t second, double half, const char *note)
 {
     static char *const names[] = {"ts", "value", "half", "note"};
-    Tidemark__V1__ScanResponse r = TIDEMARK__V1__SCAN_RESPONSE__INIT;
+    Tidemark__V1__ScanResponse r;
+    tidemark__v1__scan_response__init(&r);
     Tidemark__V1__SeriesTags series[2];
     Tidemark__V1__SeriesTags *series_list[2];
     ProtobufCBinaryData tags[2] = {{1, (uint8_t[]){'4'}}, {1, (uint8_t[]){'5'}}};
