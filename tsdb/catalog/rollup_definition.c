@@ -155,11 +155,15 @@ enum err_code rollup_check_references(const struct catalog *c, const struct tabl
 
 /* --- the hidden table that stores the buckets --- */
 
+/* The caller has allocated all columns. A store may have thousands, and growing the array for each
+ * would take quadratic time. */
 static void add_word(struct table *store, enum value_type type)
 {
-    char name[sizeof "word_" + 20];
-    (void)snprintf(name, sizeof name, "word_%zu", store->column_count - 1);
-    (void)table_edit_add_column(store, name, type);
+    uint32_t position = table_next_position(store);
+    struct column *c = &store->columns[store->column_count];
+    *c = (struct column){.id = store->column_id_next++, .type = type, .position = position};
+    (void)snprintf(c->name, sizeof c->name, "word_%zu", store->column_count - 1);
+    store->column_count++;
 }
 
 static void add_words(struct table *store, const struct rollup_measure *m)
@@ -202,6 +206,8 @@ struct table *rollup_store_new(const struct table *view)
     if (d->history.is_level) {
         store->columns[0].position = 0; /* numbering thousands of words takes quadratic time */
     }
+    size_t column_count = 1 + rollup_word_count(d) + (rollup_has_states(d) ? ROLLUP_PIECES_MAX : 0);
+    store->columns = mem_resize(store->columns, column_count * sizeof *store->columns);
     add_word(store, VALUE_INT64);
     if (rollup_has_states(d)) {
         add_states(store);
@@ -209,6 +215,7 @@ struct table *rollup_store_new(const struct table *view)
     for (size_t i = 0; i < d->measure_count && !rollup_has_states(d); i++) {
         add_words(store, &d->measures[i]);
     }
+    CHECK(store->column_count == column_count);
     if (d->history.is_level) {
         store->column_id_next = d->history.word_id_next;
     }
