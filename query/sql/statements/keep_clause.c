@@ -44,18 +44,25 @@ static uint64_t parse_span(struct sql_parser *p)
 }
 
 /* Of all units, only months contain "mo" and only years begin with "y". */
+static bool has_calendar_unit(const struct sql_parser *p, uint32_t position)
+{
+    bool has = false;
+    for (size_t i = position; i < p->previous_end; i++) {
+        int before = (tolower)(p->text.data[i - 1]); /* the macro nests too deeply for the linter */
+        int letter = (tolower)(p->text.data[i]);
+        has |= (before == 'm' && letter == 'o') || (!isalpha(before) && letter == 'y');
+    }
+    return has;
+}
+
 static uint64_t parse_width(struct sql_parser *p)
 {
     uint32_t position = p->token.position;
     uint64_t ms = parse_period(p, "the width of a level of history cannot be 0");
-    for (size_t i = position; i < p->previous_end && !sql_failed(p->arena->context); i++) {
-        int before = tolower(p->text.data[i - 1]);
-        int letter = tolower(p->text.data[i]);
-        if ((before == 'm' && letter == 'o') || (!isalpha(before) && letter == 'y')) {
-            refuse(p, position,
-                   "a level of history cannot follow calendar months or years: keep a level of 1d, "
-                   "which queries can group by month or year");
-        }
+    if (!sql_failed(p->arena->context) && has_calendar_unit(p, position)) {
+        refuse(p, position,
+               "a level of history cannot follow calendar months or years: keep a level of 1d, "
+               "which queries can group by month or year");
     }
     return ms;
 }
