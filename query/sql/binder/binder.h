@@ -15,6 +15,7 @@ enum { SQL_VIEW_DEPTH_MAX = 32 }; /* nesting depth of views that read views */
 
 struct sql_notes;
 struct sql_outer_with;
+struct sql_padding;
 struct sql_reference;
 
 /* A column that a FROM clause makes visible. */
@@ -27,6 +28,7 @@ struct sql_name {
     bool needs_table; /* merged by USING, so only the qualified form table.name finds this column */
     bool is_function; /* the only column of a function, which is also its whole row */
     bool padded;      /* an outer join may make its whole row null */
+    struct sql_padding *padding; /* the innermost such join (padded_rows.h); may be NULL */
     /* The column's origin; set only if sql_binder.notes is set. */
     const struct sql_reference *reference;
 };
@@ -110,6 +112,7 @@ struct sql_binder {
     bool has_casts_to_round;
     bool has_date_gaps;      /* a call of time_bucket_gapfill() gives a date */
     bool needs_time_of_gaps; /* the query may extract a time of day from a gap-filled date */
+    uint32_t marker_count;   /* columns that sql_padding_marker() has added */
     struct sql_rules rules;
 };
 

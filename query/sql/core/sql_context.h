@@ -129,6 +129,7 @@ struct sql_settings {
     bool push_down_off;           /* read while binding: scans return all rows, in no order */
     bool rewrites_off;   /* read while binding: joins and subqueries run as they are written */
     bool ties_by_value;  /* first() and last() break ties in time by value; see struct tsdb_query */
+    bool serves_fdw;     /* the setting fdw_compatibility: ctid is a tid, and EXPLAIN has costs */
     size_t memory_limit; /* 0: SQL_LIMIT_STATEMENT_MEMORY */
     struct sql_memory_pool *pool; /* may be NULL */
     size_t work_memory; /* bytes above which an operator spills to disk; 0: SQL_LIMIT_WORK_MEMORY */

@@ -192,6 +192,9 @@ static bool is_value_of(struct sql_context *c, enum sql_type type, int64_t value
     if (type == SQL_BOOL || type == SQL_TIME) {
         return value >= 0 && value <= (type == SQL_BOOL ? 1 : SQL_DAY);
     }
+    if (type == SQL_TID) {
+        return value >= 0 && value < INT64_C(1) << (8 * sql_type_size(type));
+    }
     return type == SQL_INT8 || (value >= 0 && (type == SQL_LSN || value <= UINT32_MAX));
 }
 

@@ -38,6 +38,7 @@ enum sql_node_kind {
     SQL_NODE_FIELD,     /* (args[0]).text */
     SQL_NODE_SUBQUERY,  /* the query is in 'select' */
     SQL_NODE_EXISTS,    /* the query is in 'select' */
+    SQL_NODE_ROW_PART,  /* in SET (a, b) = (SELECT ...): column 'part' of the subquery args[0] */
     SQL_NODE_GROUPING,  /* in GROUP BY. text: "rollup", "cube" or "sets" */
 };
 
@@ -116,6 +117,10 @@ struct sql_node {
         struct sql_select *select;
         struct sql_call_clauses *call;
         struct sql_type_name *type;
+        struct {
+            uint32_t index;
+            uint32_t count; /* of the assigned columns */
+        } part;
     };
 };
 
@@ -147,6 +152,9 @@ struct sql_from {
     struct sql_table_name table;
     /* For SQL_FROM_SUPPLIED, the table of the rows; NULL: the rows have no columns. */
     const struct table *supplied;
+    bool has_xmax; /* the supplied rows have one more column, for xmax in RETURNING */
+    /* TABLESAMPLE, as a call of the method with the percentage and any seed; may be NULL. */
+    struct sql_node *sample;
     struct sql_select *select;
     struct sql_node *function; /* a ROW node of function calls; only ROWS FROM has several */
     /* This is the table that the statement changes, so a WITH query cannot shadow its name. */

@@ -105,6 +105,7 @@ struct sql_statement_run {
     struct index_map checks; /* offsets of the statement's key checks, to avoid duplicates */
     struct sql_row_rules *row_rules; /* cached CHECK constraints, in the execution's arena */
     const struct sql_query *returning;
+    bool overwrites_rows;          /* the rows being written are updates of ON CONFLICT */
     const struct sql_rows *joined; /* columns of joined tables that RETURNING reads; may be NULL */
     /* For each row given to the row rules: its row number in 'joined'. */
     const uint32_t *joined_rows;

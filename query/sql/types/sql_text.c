@@ -18,6 +18,8 @@
 #include "sql/types/sql_time.h"
 #include "sql/types/sql_uuid.h"
 
+enum { TID_OFFSET_BITS = 16 };
+
 static bool invalid(struct sql_context *c, enum sql_type type, struct bytes text)
 {
     return sql_fail(c, SQLSTATE_INVALID_TEXT_REPRESENTATION,
@@ -354,6 +356,29 @@ static bool input_lsn(struct sql_context *c, struct bytes text, int64_t *out)
     return index <= INT64_MAX || out_of_range(c, SQL_LSN, text);
 }
 
+/* Parses "(block,offset)". */
+static bool input_tid(struct sql_context *c, struct bytes text, int64_t *out)
+{
+    static const int64_t limits[] = {UINT32_MAX, UINT16_MAX};
+    size_t at = 0;
+    *out = 0;
+    for (size_t i = 0; i < SQL_COUNT(limits); i++) {
+        if (at == text.size || text.data[at] != (i == 0 ? '(' : ',')) {
+            return invalid(c, SQL_TID, text);
+        }
+        size_t start = ++at;
+        int64_t number = 0;
+        for (; at < text.size && ascii_is_digit(text.data[at]) && number <= limits[i]; at++) {
+            number = (10 * number) + (text.data[at] - '0');
+        }
+        if (at == start || number > limits[i]) {
+            return invalid(c, SQL_TID, text);
+        }
+        *out = *out << TID_OFFSET_BITS | number;
+    }
+    return (at + 1 == text.size && text.data[at] == ')') || invalid(c, SQL_TID, text);
+}
+
 static bool is_object_name(enum sql_type type)
 {
     return type >= SQL_REGCLASS && type <= SQL_REGROLE;
@@ -381,6 +406,9 @@ bool sql_input(struct sql_arena *a, enum sql_type type, struct bytes text, union
     }
     if (type == SQL_LSN) {
         return input_lsn(c, text, &out->integer);
+    }
+    if (type == SQL_TID) {
+        return input_tid(c, text, &out->integer);
     }
     if (type == SQL_NUMERIC) {
         out->numeric = sql_numeric_parse(a, text);
@@ -471,6 +499,9 @@ void sql_format(const struct sql_context *c, enum sql_type type, union sql_value
     } else if (type == SQL_LSN) {
         char text[LSN_TEXT_SIZE];
         buf_put_bytes(out, bytes_str(lsn_print((uint64_t)value.integer, text)));
+    } else if (type == SQL_TID) {
+        buf_printf(out, "(%lld,%d)", (long long)(value.integer >> TID_OFFSET_BITS),
+                   (uint16_t)value.integer);
     } else if (type == SQL_BOOL) {
         buf_put_u8(out, value.integer != 0 ? 't' : 'f');
     } else if (type >= SQL_DATE && type <= SQL_TIME) {

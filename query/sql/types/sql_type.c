@@ -50,6 +50,7 @@ static const struct type_entry types[SQL_TYPE_END] = {
     [SQL_REGOPER] = TYPE("regoper", "regoper", 2203, 2208, 4, 'N', SQL_AS_INTEGER),
     [SQL_REGROLE] = TYPE("regrole", "regrole", 4096, 4097, 4, 'N', SQL_AS_INTEGER),
     [SQL_LSN] = TYPE("pg_lsn", "pg_lsn", 3220, 3221, 8, 'U', SQL_AS_INTEGER),
+    [SQL_TID] = TYPE("tid", "tid", 27, 1010, 6, 'U', SQL_AS_INTEGER),
     [SQL_JSON] = TYPE("json", "json", 114, 199, -1, 'U', SQL_AS_TEXT),
     [SQL_JSONB] = TYPE("jsonb", "jsonb", 3802, 3807, -1, 'U', SQL_AS_TEXT),
     [SQL_UUID] = TYPE("uuid", "uuid", 2950, 2951, 16, 'U', SQL_AS_TEXT),

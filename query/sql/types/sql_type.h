@@ -3,8 +3,8 @@
  *
  * A value is one 64-bit word. Its type says which member of the union holds it:
  *
- *   integer   bool (0, 1), int2, int4, int8, pg_lsn, oid and the reg types; date, time, timestamp and
- *             timestamptz as sql_time.h describes them
+ *   integer   bool (0, 1), int2, int4, int8, pg_lsn, tid, oid and the reg types; date, time,
+ *             timestamp and timestamptz as sql_time.h describes them
  *   real      float8; float4, widened exactly
  *   text      text, varchar, bpchar, name, "char", json, jsonb (all UTF-8), unknown, void; the
  *             bytes of bytea, summaries, uuid (sql_uuid.h), inet and cidr (sql_inet.h)
@@ -48,6 +48,7 @@ enum sql_type {
     SQL_REGOPER,
     SQL_REGROLE,
     SQL_LSN, /* pg_lsn: the index of a log entry (base/lsn.h) */
+    SQL_TID, /* 48 bits: a block number of 32, then an offset of 16 */
     SQL_JSON,
     SQL_JSONB, /* in the normal form of sql_jsonb.h */
     SQL_UUID,
