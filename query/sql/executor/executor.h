@@ -46,6 +46,8 @@ struct sql_notice {
     const struct sql_rows *keys;
     /* For a hash join: the build side's values of each key in plan->filtered_keys; may be NULL. */
     const struct sql_key_set *sets;
+    /* For each bound of a range join: the build side's least restrictive value; NULL: unknown. */
+    const struct sql_array *extremes[2];
     bool has_enough; /* for a scan in key order: the sort above has all the rows that it needs */
 };
 
@@ -123,6 +125,7 @@ extern const struct sql_operator_type sql_limit_operator;
 extern const struct sql_operator_type sql_join_operator;
 extern const struct sql_operator_type sql_merge_join_operator;
 extern const struct sql_operator_type sql_lateral_join_operator;
+extern const struct sql_operator_type sql_batched_join_operator;
 extern const struct sql_operator_type sql_top_operator;
 extern const struct sql_operator_type sql_append_operator;
 extern const struct sql_operator_type sql_match_operator;

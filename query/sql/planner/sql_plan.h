@@ -64,7 +64,7 @@ struct sql_pushed {
     struct sql_expr *value; /* Constant for all rows, or NULL. An array matches any of its items. */
     /* If set, 'condition' and 'value' are NULL. The column must then equal join key number 'key' of
      * some row of the join's other input. The test applies only if the join has read those rows in
-     * time. */
+     * time. The bounds of the join's range are numbered after its keys. */
     const struct sql_plan *join;
     uint32_t key;
 };
@@ -186,7 +186,7 @@ enum sql_plan_kind {
     /* The recursive query 'shared', which repeats its right input. Columns are as for APPEND, and
      * 'all' keeps duplicates. */
     SQL_PLAN_RECURSIVE,
-    SQL_PLAN_WORKING, /* reads the previous iteration of the recursive query 'shared' */
+    SQL_PLAN_WORKING, /* reads the previous iteration of 'shared', or a batched join's arguments */
     SQL_PLAN_WITH,    /* holds the rows of the WITH query 'shared' while the input runs */
     SQL_PLAN_SHARED,  /* reads the rows of the WITH query 'shared' */
     /* Window 'calls' that share a partition and order, by which the input is sorted. */
@@ -267,12 +267,13 @@ struct sql_plan {
     bool is_estimated;    /* sql_estimate_all() has visited the node for EXPLAIN */
     bool had_no_estimate; /* 'rows' was set only for EXPLAIN, so execution must not depend on it */
     struct sql_merge merge;
+    const struct sql_range *range; /* the inequalities by which a join searches; may be NULL */
     /* For a sort: the scan that reads in index order (struct sql_key_order), or NULL. */
     const struct sql_plan *ordered_scan;
     struct sql_correlation correlation;
     struct sql_scan scan;
     const struct sql_virtual_table *virtual;
-    struct sql_shared *shared;
+    struct sql_shared *shared; /* also set for a batched join (joins/batched_subqueries.h) */
     const struct sql_with *with;
 };
 
