@@ -119,6 +119,7 @@ extern const struct sql_operator_type sql_key_filter_operator;
 extern const struct sql_operator_type sql_project_operator;
 extern const struct sql_operator_type sql_expand_operator;
 extern const struct sql_operator_type sql_aggregate_operator;
+extern const struct sql_operator_type sql_grouping_sets_operator;
 extern const struct sql_operator_type sql_distinct_operator;
 extern const struct sql_operator_type sql_sort_operator;
 extern const struct sql_operator_type sql_limit_operator;
