@@ -44,6 +44,7 @@ enum sql_cause {
     SQL_CAUSE_UNEXPECTED_TOKEN, /* the message quotes the token */
     SQL_CAUSE_RESULT_CHANGED,   /* a prepared statement would return other types */
     SQL_CAUSE_TRANSACTION_SIZE,
+    SQL_CAUSE_MEMORY_IN_USE, /* the allocation would fit if others released their memory */
 };
 
 /* What a violated constraint belongs to. Names that do not apply are empty. */
