@@ -9,16 +9,14 @@ The last figures are the latency of single-row writes while queries use all core
 import argparse
 import contextlib
 import json
-import math
 import os
 import shutil
 import signal
 import statistics
-import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 from typing import Any
 
@@ -27,18 +25,17 @@ import psycopg
 from analytics_queries import QUERIES, Query
 from fleet import HOSTS, STEP, fleet_flags
 from fleet_queries import FIGURES, SECOND, START
-from load import settle
 from nodes import Failure
 from peers import go_peer
 from report import Report, run
 from sql_clients import SqlClient, run_program
 from sql_nodes import SqlCluster
 from sql_queries import TAGS, time_text
+from versus_duckdb import DuckDB, answer_of, compare, finish_load, progress, usual
+from versus_states import Stored, measure_states
 
 VALUES, VALUES_QUICK = 50_000_000, 2_000_000
-TIMES_MAX, SECONDS = 9, 0.5  # of the repetitions of one query on one side
 TARGET_MEAN, TARGET_EACH = 0.7, 1.5
-TOLERANCE = 1e-9  # sums of doubles depend on their order
 INSERT_SECONDS = 1000  # of the fleet's time, in one INSERT
 WRITES, WRITE_PAUSE_SECONDS = 500, 0.002
 LONG_QUERY = "value-pairs"
@@ -53,52 +50,6 @@ DERIVED_TABLES = [
     ("memory", "used", "SELECT ts, usage_guest * 160 AS used, hostname FROM cpu WHERE true"),
     ("limits", "cap", "SELECT ts + interval '3 seconds' AS ts, usage_nice AS cap, hostname "
                       "FROM cpu WHERE ts = date_trunc('minute', ts)")]
-
-Rows = list[list[str | None]]
-
-
-def progress(text: str) -> None:
-    print(f"bench: {text}", file=sys.stderr, flush=True)
-
-
-def cpu_milliseconds(pid: int) -> float:
-    """Reads the clock that clock_getcpuclockid() gives for the process."""
-    return 1000 * time.clock_gettime(~pid << 3 | 2)
-
-
-def usual(pid: int, once: Callable[[], float]) -> dict[str, float]:
-    """once() runs a query and returns its milliseconds. A slow query runs only once."""
-    walls: list[float] = []
-    cpus = []
-    while len(walls) < TIMES_MAX and sum(walls) < 1000 * SECONDS:
-        before = cpu_milliseconds(pid)
-        walls.append(once())
-        cpus.append(cpu_milliseconds(pid) - before)
-    return {"ms": statistics.median(walls), "CPU ms": statistics.median(cpus)}
-
-
-class DuckDB:
-    """The program of bench/go/duckdb."""
-
-    def __init__(self, program: str, path: str) -> None:
-        self.process = subprocess.Popen([program, path], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, text=True)
-
-    def ask(self, sql: str) -> Any:
-        assert self.process.stdin is not None and self.process.stdout is not None
-        print(json.dumps({"sql": sql}), file=self.process.stdin, flush=True)
-        answer = json.loads(self.process.stdout.readline() or '{"error": "it has stopped"}')
-        if "error" in answer:
-            raise Failure(f"DuckDB: {sql[:200]}: {answer['error']}")
-        return answer
-
-    def measure(self, sql: str) -> dict[str, Any]:
-        rows = self.ask(sql)["rows"]
-        return {"rows": rows, **usual(self.process.pid, lambda: self.ask(sql)["milliseconds"])}
-
-    def close(self) -> None:
-        self.process.kill()
-        self.process.communicate()
 
 
 def load_ours(node: SqlCluster, values: int) -> None:
@@ -115,9 +66,7 @@ def load_ours(node: SqlCluster, values: int) -> None:
                        f"AND ts < '{time_text((start + INSERT_SECONDS) * SECOND)}'"
                        for start in range(START, end, INSERT_SECONDS))
     client.run(";\n".join(statements))
-    settle(node)
-    for name in ("checkpoint_completion_target", "ts.wal.checkpoint_interval"):
-        client.run(f"RESET CLUSTER SETTING {name}")
+    finish_load(node)
 
 
 def load_theirs(duckdb: DuckDB, client: SqlClient, folder: str) -> None:
@@ -155,31 +104,14 @@ def measure_peer(kept: str, texts: Iterable[str]) -> dict[str, Any]:
     return found
 
 
-def comparable(value: str | None) -> tuple[str, float]:
-    try:
-        return "", float(value or "")
-    except ValueError:
-        return (value or "NULL").removesuffix("+00").removesuffix(" 00:00:00"), 0
-
-
-def compare(name: str, ours: Rows, theirs: Rows) -> None:
-    if len(ours) != len(theirs) or not ours:
-        raise Failure(f"{name}: {len(ours)} rows from Tidemark, {len(theirs)} from DuckDB")
-    sides = (sorted([comparable(value) for value in row] for row in rows)
-             for rows in (ours, theirs))
-    for mine, other in zip(*sides):
-        if not all(a[0] == b[0] and math.isclose(a[1], b[1], rel_tol=TOLERANCE)
-                   for a, b in zip(mine, other, strict=True)):
-            raise Failure(f"{name}: {mine} from Tidemark, {other} from DuckDB")
-
-
 def ask_all(report: Report, node: SqlCluster, texts: dict[Query, str], peer: dict[str, Any],
-            unit: str) -> None:
+            unit: str) -> dict[str, str]:
+    """Returns the queries that both sides answered, by name."""
     client = SqlClient("Tidemark", node.dsn(0, "bench"))
-    ratios, refused = [], 0
+    ratios, refused, answered = [], 0, {}
     for query, text in texts.items():
         try:
-            rows: Rows = [list(line.split("\t")) for line in client.run(text).splitlines()]
+            rows = answer_of(client, text)
         except Failure as error:
             progress(f"{query.name} is refused: {error}")
             refused += 1
@@ -188,6 +120,7 @@ def ask_all(report: Report, node: SqlCluster, texts: dict[Query, str], peer: dic
         case = f"{query.kind}: {query.name}"
         if text in peer:
             compare(query.name, rows, peer[text]["rows"])
+            answered[query.name] = text
             ratios.append(ours / peer[text][unit])
             report.add(case, unit, ours, peer[text][unit], "DuckDB", TARGET_EACH, at_most=True)
         else:
@@ -196,6 +129,7 @@ def ask_all(report: Report, node: SqlCluster, texts: dict[Query, str], peer: dic
         report.add(f"geometric mean of {len(ratios)} queries", "times DuckDB's",
                    statistics.geometric_mean(ratios), target=TARGET_MEAN, at_most=True)
     report.add("refused", "queries", refused, target=0, at_most=True)
+    return answered
 
 
 @contextlib.contextmanager
@@ -251,6 +185,7 @@ def read_options(quick: bool) -> argparse.Namespace:
     parser.add_argument("--only", type=lambda text: set(text.split(",")))
     parser.add_argument("--keep")
     parser.add_argument("--cpu-time", action="store_true")
+    parser.add_argument("--warm-only", action="store_true")
     options = parser.parse_known_args(sys.argv[2:])[0]
     known = {"writes", *(q.kind for q in QUERIES), *(q.name for q in QUERIES)}
     options.only = options.only or known
@@ -287,12 +222,16 @@ def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
     peer = measure_peer(kept, texts.values())
     node = SqlCluster(programs)
     shutil.copytree(os.path.join(kept, "node"), node.data(0))
+    unit = "CPU ms" if options.cpu_time else "ms"
     with node:
         progress("asking Tidemark")
-        ask_all(report, node, texts, peer, "CPU ms" if options.cpu_time else "ms")
+        answered = ask_all(report, node, texts, peer, unit)
         if "writes" in options.only:
             measure_writes(report, SqlClient("Tidemark", node.dsn(0, "bench")),
                            WRITES // 5 if quick else WRITES)
+    if not options.warm_only:
+        stored = Stored(programs, f"{kept}/node", f"{kept}/{DUCKDB_FILE}", "bench")
+        measure_states(report, stored, answered, unit)
 
 
 if __name__ == "__main__":

@@ -11,7 +11,6 @@ import os
 import re
 import resource
 import shutil
-import signal
 import statistics
 import subprocess
 import sys
@@ -20,13 +19,13 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from analytics import DuckDB, Rows, compare, progress, usual
-from load import settle
 from nodes import Failure
 from peers import go_peer
 from report import Report, run
 from sql_clients import SqlClient
 from sql_nodes import SqlCluster
+from versus_duckdb import DuckDB, answer_of, compare, copy_table, loading, progress, usual
+from versus_states import Stored, measure_states
 
 SCALE, SCALE_QUICK = 1.0, 0.01
 QUERY_COUNT = 22
@@ -58,20 +57,6 @@ def definition(duckdb: DuckDB, table: str, has_hypertables: bool) -> str:
     if has_hypertables and table in TIMES:
         text += f"SELECT create_hypertable('{table}', '{TIMES[table]}');\n"
     return text
-
-
-def load_ours(node: SqlCluster, duckdb: DuckDB, folder: str, has_hypertables: bool) -> None:
-    client = SqlClient("Tidemark", node.dsn())
-    rows = os.path.join(folder, "rows.csv")
-    for table in TABLES:
-        progress(f"loading {table}")
-        duckdb.ask(f"COPY {table} TO '{rows}' (HEADER false)")
-        client.run(f"{definition(duckdb, table, has_hypertables)}SET atomic_copy = off;\n"
-                   f"\\copy {table} FROM '{rows}' CSV\n")
-        os.unlink(rows)
-    settle(node)
-    for name in ("checkpoint_completion_target", "ts.wal.checkpoint_interval"):
-        client.run(f"RESET CLUSTER SETTING {name}")
 
 
 def own_memory(pid: int) -> int:
@@ -121,20 +106,21 @@ def limited(report: Report, process: subprocess.Popen[bytes], mib: int | None) -
 
 
 def ask_all(report: Report, node: SqlCluster, peer: dict[int, Any],
-            options: argparse.Namespace) -> None:
+            options: argparse.Namespace) -> dict[str, str]:
+    """Returns the queries that finished, by name."""
     client = SqlClient("Tidemark", node.dsn())
     unit = "CPU ms" if options.cpu_time else "ms"
     seconds = max(SECONDS_MIN, round(SECONDS_PER_SCALE * options.scale))
-    ratios, unfinished = [], 0
+    ratios, unfinished, answered = [], 0, {}
     for number, theirs in peer.items():
         name, text = f"query {number}", theirs["text"]
         try:
-            lines = client.run(f"SET statement_timeout = '{seconds}s';\n{text}").splitlines()
+            rows = answer_of(client, text, seconds)
         except Failure as error:
             progress(f"{name} does not finish: {error}")
             unfinished += 1
             continue
-        rows: Rows = [list(line.split("\t")) for line in lines]
+        answered[name] = text
         if rows or theirs["rows"]:  # a small scale leaves some queries without rows
             compare(name, rows, theirs["rows"])
         ours = usual(node.processes[0].pid, lambda: client.milliseconds(text, 1))[unit]
@@ -145,6 +131,7 @@ def ask_all(report: Report, node: SqlCluster, peer: dict[int, Any],
                    statistics.geometric_mean(ratios), target=TARGET_MEAN, at_most=True)
     report.add(f"unfinished after {seconds} s, or refused", "queries", unfinished, target=0,
                at_most=True)
+    return answered
 
 
 def read_options(quick: bool) -> argparse.Namespace:
@@ -155,6 +142,7 @@ def read_options(quick: bool) -> argparse.Namespace:
     parser.add_argument("--only")
     parser.add_argument("--keep")
     parser.add_argument("--cpu-time", action="store_true")
+    parser.add_argument("--warm-only", action="store_true")
     options = parser.parse_known_args(sys.argv[2:])[0]
     known = [str(number) for number in range(1, QUERY_COUNT + 1)]
     options.only = options.only.split(",") if options.only else known
@@ -174,13 +162,10 @@ def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
     os.makedirs(kept, exist_ok=True)
     with contextlib.closing(open_duckdb(kept, options.scale)) as duckdb:
         if not os.path.exists(loaded):
-            with SqlCluster(programs) as node:
-                load_ours(node, duckdb, folder, options.table == "hypertable")
-                node.stop(0, signal.SIGTERM)
-                shutil.rmtree(f"{loaded}.new", ignore_errors=True)
-                shutil.copytree(node.data(0), f"{loaded}.new")
-            os.rename(f"{loaded}.new", loaded)
-            os.sync()
+            with loading(programs, loaded) as client:
+                for table in TABLES:
+                    client.run(definition(duckdb, table, options.table == "hypertable"))
+                    copy_table(duckdb, client, table)
         progress(f"asking DuckDB {duckdb.ask('SELECT version()')['rows'][0][0]}")
         peer = {int(number): {"text": text, **duckdb.measure(text)}
                 for number, text in duckdb.ask("FROM queries ORDER BY query_nr")["rows"]
@@ -189,7 +174,10 @@ def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
     shutil.copytree(loaded, node.data(0))
     with sized_for(options.memory), node, limited(report, node.processes[0], options.memory):
         progress("asking Tidemark")
-        ask_all(report, node, peer, options)
+        answered = ask_all(report, node, peer, options)
+    if not options.warm_only and options.memory is None:
+        measure_states(report, Stored(programs, loaded, os.path.join(kept, DUCKDB_FILE)), answered,
+                       "CPU ms" if options.cpu_time else "ms")
 
 
 if __name__ == "__main__":

@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: Apache-2.0
+"""A subject of the benchmark cliffs: some tables, and queries on them."""
+
+import re
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Table:
+    name: str
+    columns: str  # as in CREATE TABLE
+    rows: str  # a query that only DuckDB runs; it returns the columns, and then the tags
+    tags: str = ""  # makes it a replacing table; the first tag identifies a series
+    time: str = ""  # makes it a hypertable with this time column
+
+    def our_definition(self) -> str:
+        text = f"CREATE TABLE {self.name} ({self.columns})"
+        if self.tags:
+            text += f" TAGS ({self.tags}) PRIMARY TAGS ({self.tags.split()[0]})"
+        if self.time:
+            text += f"; SELECT create_hypertable('{self.name}', '{self.time}')"
+        return text
+
+    def duckdb_definition(self) -> str:
+        """DuckDB gets times without a zone, with which it computes faster."""
+        columns = f"{self.columns}, {self.tags}" if self.tags else self.columns
+        return re.sub(r"timestamptz(\(\d\))?", "timestamp", f"CREATE TABLE {self.name} ({columns})")
+
+
+@dataclass(frozen=True)
+class Subject:
+    tables: list[Table]
+    queries: dict[str, str]  # by name; both sides get the same text, and the answer is small
+    target: float = 1.5  # for each query, in times DuckDB's
