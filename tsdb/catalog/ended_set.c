@@ -7,62 +7,39 @@
 
 #include <string.h>
 
-/* A key sets FILTER_PROBES bits of one block, so a test reads 64 adjacent bytes. With three bytes
- * for each key, about one test in 10,000 is a false positive. Part of the format. */
-enum { FILTER_BLOCK_SIZE = 64, FILTER_KEY_SIZE = 3, FILTER_PROBES = 10 };
-
-size_t ended_filter_size(size_t count)
-{
-    return (count * FILTER_KEY_SIZE / FILTER_BLOCK_SIZE + 1) * FILTER_BLOCK_SIZE;
-}
-
-static size_t block_of(size_t size, uint64_t hash)
-{
-    return (size_t)((hash & UINT32_MAX) * (size / FILTER_BLOCK_SIZE) >> 32) * FILTER_BLOCK_SIZE;
-}
-
-static unsigned next_bit(uint64_t *state)
-{
-    *state *= UINT64_C(0x9e3779b97f4a7c15);
-    return (unsigned)(*state >> 55);
-}
-
-void ended_filter_add(uint8_t *filter, size_t size, uint64_t hash)
-{
-    uint8_t *block = filter + block_of(size, hash);
-    for (unsigned i = 0; i < FILTER_PROBES; i++) {
-        unsigned bit = next_bit(&hash);
-        block[bit / 8] |= (uint8_t)(1U << bit % 8);
-    }
-}
-
 bool ended_head_may_have(const struct ended_head *h, uint64_t hash)
 {
-    if (h->filter.size == 0) {
-        return true;
+    return h->filter.count == 0 || ended_filter_may_have(&h->filter, hash);
+}
+
+/* A start reads all ids, and nearly all of them take one byte. */
+static inline uint64_t next_code(struct cursor *in)
+{
+    if (in->size > 0 && in->data[0] < 0x80) {
+        in->size--;
+        return *in->data++;
     }
-    const uint8_t *block = h->filter.data + block_of(h->filter.size, hash);
-    unsigned all = 1; /* without a branch, the cache misses of several files overlap */
-    for (unsigned i = 0; i < FILTER_PROBES; i++) {
-        unsigned bit = next_bit(&hash);
-        all &= (unsigned)block[bit / 8] >> bit % 8;
-    }
-    return all != 0;
+    struct cursor rest = *in; /* lets the caller keep its cursor in registers */
+    uint64_t code = cursor_varint(&rest);
+    *in = rest;
+    return code;
 }
 
 static bool count_ids(struct ended_head *h)
 {
-    struct ended_bounds *b = &h->bounds;
     struct cursor in = cursor_of(h->ids);
-    while (in.size > 0 && !in.bad) {
-        uint64_t distance = cursor_varint(&in) / HASH_VGROUP_COUNT;
-        b->id_last += distance;
-        in.bad = in.bad || distance == 0 || b->id_last > INT64_MAX;
-        if (h->count++ == 0) {
-            b->id_first = b->id_last;
-        }
+    uint64_t id = next_code(&in) / HASH_VGROUP_COUNT;
+    size_t count = 1;
+    bool is_valid = id > 0; /* a malformed varint gives 0 */
+    h->bounds.id_first = id;
+    for (; in.size > 0 && is_valid; count++) {
+        uint64_t distance = next_code(&in) / HASH_VGROUP_COUNT;
+        id += distance;
+        is_valid = distance > 0 && id <= INT64_MAX;
     }
-    return !in.bad && h->count > 0 && h->count <= ENDED_FILE_SERIES_MAX;
+    h->bounds.id_last = id;
+    h->count = count;
+    return is_valid && count <= ENDED_FILE_SERIES_MAX;
 }
 
 struct ended_head *ended_head_open(uint64_t number, struct bytes encoded)
@@ -79,8 +56,8 @@ struct ended_head *ended_head_open(uint64_t number, struct bytes encoded)
     h->bounds.time_first = (int64_t)cursor_u64(&in);
     h->bounds.time_last = (int64_t)cursor_u64(&in);
     h->dropped_tags = cursor_varint(&in);
-    h->filter = cursor_blob(&in);
-    if (h->filter.size == 0 && !twin_index_init(&h->twins, cursor_blob(&in))) {
+    struct bytes filter = cursor_blob(&in);
+    if (filter.size == 0 && !twin_index_init(&h->twins, cursor_blob(&in))) {
         in.bad = true;
     }
     h->ids = cursor_blob(&in);
@@ -90,7 +67,7 @@ struct ended_head *ended_head_open(uint64_t number, struct bytes encoded)
         h->keys[key_count] = cursor_blob(&in);
     }
     if (in.bad || key_count < 2 || !count_ids(h) ||
-        (h->filter.size != ended_filter_size(h->count) && h->twins.count != h->count)) {
+        (h->twins.count != h->count && !ended_filter_init(&h->filter, filter, h->count))) {
         ended_head_unref(h);
         return NULL;
     }
@@ -115,7 +92,7 @@ struct ended_ids ended_ids_of(const struct ended_file *f)
 bool ended_ids_next(struct ended_ids *ids)
 {
     while (ids->in.size > 0) {
-        uint64_t code = cursor_varint(&ids->in);
+        uint64_t code = next_code(&ids->in);
         ids->id += code / HASH_VGROUP_COUNT;
         ids->vgroup = code % HASH_VGROUP_COUNT;
         if (!id_list_has_between(ids->dead, ids->id, ids->id)) {
@@ -125,9 +102,19 @@ bool ended_ids_next(struct ended_ids *ids)
     return false;
 }
 
+static void drop_summary(struct ended_set *s)
+{
+    ended_summary_unref(s->summary);
+    s->summary = NULL;
+}
+
 struct ended_file *ended_set_add(struct ended_set *s, struct ended_head *head)
 {
     CHECK(s->count == 0 || s->files[s->count - 1].head->number < head->number);
+    if (s->summary != NULL &&
+        (head->filter.count == 0 || !ended_summary_add(s->summary, &head->filter))) {
+        drop_summary(s);
+    }
     s->files = mem_grow(s->files, &s->capacity, s->count + 1, sizeof *s->files);
     s->files[s->count] = (struct ended_file){.head = head, .stale_index = UINT64_MAX};
     return &s->files[s->count++];
@@ -150,6 +137,7 @@ struct ended_set *ended_set_copy(const struct ended_set *s)
             id_list_add(&to->dead, from->dead.items[k]);
         }
     }
+    copy->summary = ended_summary_ref(s->summary);
     return copy;
 }
 
@@ -171,8 +159,40 @@ void ended_set_close(struct ended_set *s)
     while (s->count > 0) {
         ended_set_remove(s, s->count - 1);
     }
+    drop_summary(s);
     mem_free(s->files);
     mem_free(s);
+}
+
+void ended_set_summarize(struct ended_set *s)
+{
+    struct ended_filter *filters = mem_array(s->count + 1, sizeof *filters);
+    size_t key_count = 0;
+    bool is_useful = s->count > 1;
+    for (size_t i = 0; i < s->count; i++) {
+        filters[i] = s->files[i].head->filter;
+        key_count += filters[i].count;
+        is_useful = is_useful && filters[i].count > 0;
+    }
+    if (s->summary != NULL && key_count < ended_summary_capacity(s->summary) / 2) {
+        drop_summary(s);
+    }
+    if (s->summary == NULL && is_useful) {
+        s->summary = ended_summary_open(filters, s->count);
+    }
+    mem_free(filters);
+}
+
+size_t ended_set_candidates_end(const struct ended_set *s, uint64_t hash)
+{
+    if (s == NULL || (s->summary != NULL && !ended_summary_may_have(s->summary, hash))) {
+        return 0;
+    }
+    size_t end = s->count;
+    while (end > 0 && !ended_head_may_have(s->files[end - 1].head, hash)) {
+        end--;
+    }
+    return end;
 }
 
 static size_t mark_dead(struct ended_file *f, const struct id_list *ids)

@@ -5,7 +5,7 @@
  *   head:  first time i64 | last time i64 | dropped tags varint | filter blob | ids blob | key blob ...
  *   ids:   (4 * distance from the id before + VGroup) varint ...
  *
- * The filter is a Bloom filter of the keys' hashes. The keys are the first of each page, and then
+ * The filter's format is in ended_filter.h. The keys are the first of each page, and then
  * the last of the file. The file of a materialized view has an empty filter, and after it a blob
  * with the index of its twins (twin_index.h).
  *
@@ -13,6 +13,7 @@
 #ifndef TIDEMARK_TSDB_CATALOG_ENDED_SET_H
 #define TIDEMARK_TSDB_CATALOG_ENDED_SET_H
 
+#include "tsdb/catalog/ended_filter.h"
 #include "tsdb/catalog/twin_index.h"
 #include "tsdb/core/id_list.h"
 
@@ -58,8 +59,8 @@ struct ended_head {
     uint64_t number; /* the index_from of the file's part */
     size_t count;    /* records, including the dead ones */
     struct ended_bounds bounds;
-    uint64_t dropped_tags; /* how many tags the table had dropped when the file was made */
-    struct bytes filter;
+    uint64_t dropped_tags;      /* how many tags the table had dropped when the file was made */
+    struct ended_filter filter; /* zeroed for a materialized view */
     struct twin_index twins;
     struct bytes ids;
     struct bytes *keys; /* page_count + 1 */
@@ -71,8 +72,6 @@ struct ended_head {
 /* Copies and decodes a head. The caller owns the result. NULL: it is malformed. */
 struct ended_head *ended_head_open(uint64_t number, struct bytes encoded);
 void ended_head_unref(struct ended_head *h); /* NULL is fine */
-size_t ended_filter_size(size_t count);
-void ended_filter_add(uint8_t *filter, size_t size, uint64_t hash);
 bool ended_head_may_have(const struct ended_head *h, uint64_t hash);
 
 struct ended_file {
@@ -94,11 +93,11 @@ struct ended_ids ended_ids_of(const struct ended_file *f);
 bool ended_ids_next(struct ended_ids *ids);
 
 struct ended_set {
-
     unsigned weaken;          /* enum ended_weaken */
     struct ended_file *files; /* by ascending number */
     size_t count;
     size_t capacity;
+    struct ended_summary *summary; /* NULL, or covers all files; shared with copies of the set */
 };
 
 struct ended_set *ended_set_copy(const struct ended_set *s); /* NULL gives an empty set */
@@ -106,6 +105,10 @@ void ended_set_close(struct ended_set *s);                   /* NULL is fine */
 /* Takes the reference to 'head', whose number must be the highest. */
 struct ended_file *ended_set_add(struct ended_set *s, struct ended_head *head);
 void ended_set_remove(struct ended_set *s, size_t position);
+/* Builds the summary if the set lacks one of a fitting size. Call it after changing the files. */
+void ended_set_summarize(struct ended_set *s);
+/* Returns the position after the newest file that may have the key; 0: none has it. */
+size_t ended_set_candidates_end(const struct ended_set *s, uint64_t hash); /* 0 for NULL */
 /* Marks the live records of the sorted 'ids' as dead, and removes the files that have no other.
  * Returns how many it has marked. */
 size_t ended_set_mark_dead(struct ended_set *s, const struct id_list *ids, uint64_t index);

@@ -312,6 +312,9 @@ struct series_set *series_set_edit(const struct series_set *s, const struct seri
         ended_set_close(next->ended);
         next->ended = NULL;
     }
+    if (next->ended != NULL) {
+        ended_set_summarize(next->ended);
+    }
     return next;
 }
 
@@ -636,11 +639,7 @@ const struct woken_series *series_set_woken(const struct series_set *s, size_t i
 
 bool series_set_may_have(const struct series_set *s, uint64_t hash, struct bytes key)
 {
-    bool may = series_set_find(s, hash, key) != NULL;
-    for (size_t i = 0; !may && s->ended != NULL && i < s->ended->count; i++) {
-        may = ended_head_may_have(s->ended->files[i].head, hash);
-    }
-    return may;
+    return series_set_find(s, hash, key) != NULL || ended_set_candidates_end(s->ended, hash) > 0;
 }
 
 /* A woken series still has its live record, unless a salvage has lost the file. */

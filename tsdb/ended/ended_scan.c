@@ -221,7 +221,8 @@ static size_t page_of(const struct ended_head *h, struct bytes key)
 
 const struct series *ended_scan_find(struct ended_scan *s, uint64_t hash, struct bytes key)
 {
-    for (size_t i = s->file_end; i-- > 0 && s->failure.code == ERR_OK;) {
+    for (size_t i = ended_set_candidates_end(s->ended, hash);
+         i-- > 0 && s->failure.code == ERR_OK;) {
         const struct ended_head *h = s->ended->files[i].head;
         if (!ended_head_may_have(h, hash)) {
             continue;

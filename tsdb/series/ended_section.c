@@ -95,6 +95,7 @@ static enum err_code load_table(struct tsdb *db, struct cursor *in, const struct
         code = load_file(is_wanted ? v->parts : NULL, in, ended, e);
     }
     if (code == ERR_OK) {
+        ended_set_summarize(ended);
         load_woken(db, in, t->series);
     }
     db->has_ended = true;

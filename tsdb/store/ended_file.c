@@ -62,8 +62,7 @@ static void put_twins(struct buf *head, const struct ended_record *records, size
 static void begin_head(struct buf *head, uint64_t dropped_tags, bool of_twins,
                        const struct ended_record *records, size_t count)
 {
-    size_t filter_size = ended_filter_size(count);
-    uint8_t *filter = mem_zalloc(filter_size);
+    uint64_t *hashes = mem_array(count, sizeof *hashes);
     struct buf ids = {0};
     int64_t first = INT64_MAX;
     int64_t last = INT64_MIN;
@@ -71,7 +70,7 @@ static void begin_head(struct buf *head, uint64_t dropped_tags, bool of_twins,
     for (const struct ended_record *r = records; r < records + count; r++) {
         uint64_t hash = series_key_hash(r->key);
         CHECK(r->id > before);
-        ended_filter_add(filter, filter_size, hash);
+        hashes[r - records] = hash;
         buf_put_varint(&ids, (r->id - before) * HASH_VGROUP_COUNT + series_vgroup(hash));
         before = r->id;
         first = r->time_first < first ? r->time_first : first;
@@ -80,13 +79,15 @@ static void begin_head(struct buf *head, uint64_t dropped_tags, bool of_twins,
     buf_put_u64(head, (uint64_t)first);
     buf_put_u64(head, (uint64_t)last);
     buf_put_varint(head, dropped_tags);
-    buf_put_blob(head, bytes_of(filter, of_twins ? 0 : filter_size));
     if (of_twins) {
+        buf_put_blob(head, (struct bytes){0});
         put_twins(head, records, count);
+    } else {
+        ended_filter_put(head, hashes, count);
     }
     buf_put_blob(head, buf_bytes(&ids));
     buf_deinit(&ids);
-    mem_free(filter);
+    mem_free(hashes);
 }
 
 static int compare_keys(const void *a, const void *b)

@@ -15,7 +15,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes input = bytes_of(data, size);
-    ended_head_unref(ended_head_open(1, input));
+    struct ended_head *head = ended_head_open(1, input);
+    if (head != NULL && head->filter.count > 0) {
+        struct ended_summary *summary = ended_summary_open(&head->filter, 1);
+        CHECK(!ended_head_may_have(head, 0) || ended_summary_may_have(summary, 0));
+        ended_summary_unref(summary);
+    }
+    ended_head_unref(head);
     struct twin_index twins;
     if (twin_index_init(&twins, input) && twins.count > 0) {
         bool found = twin_index_find(&twins, twins.source_last, &(struct twin_entry){0});
