@@ -104,8 +104,13 @@ static void append_column(struct rows *dst, const struct rows *src, size_t colum
     struct rows_column *to = &dst->columns[column];
     const struct rows_column *c = &src->columns[column];
     CHECK(to->place == c->place);
-    memcpy(to->nulls + dst->count, c->nulls + from, count);
     to->any_null = to->any_null || c->any_null;
+    if (count == 1 && !value_is_long(c->type)) { /* saves two calls for each last value */
+        to->nulls[dst->count] = c->nulls[from];
+        to->words[dst->count] = c->words[from];
+        return;
+    }
+    memcpy(to->nulls + dst->count, c->nulls + from, count);
     if (!value_is_long(c->type)) {
         memcpy(to->words + dst->count, c->words + from, count * sizeof *c->words);
         return;

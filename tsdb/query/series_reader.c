@@ -487,16 +487,19 @@ static enum err_code next_newest(struct series_reader *r, struct rows *out, bool
     if (code != ERR_OK) {
         return code;
     }
-    if (r->rows.count > 0) { /* replaces the previous row */
-        rows_clear(&r->last);
-        rows_append(&r->last, &r->rows, r->rows.count - 1, r->rows.count);
-    }
     if (!end) {
+        if (r->rows.count > 0) { /* replaces the previous row */
+            rows_clear(&r->last);
+            rows_append(&r->last, &r->rows, r->rows.count - 1, r->rows.count);
+        }
         return ERR_OK;
     }
     r->reading = false;
-    rows_append(out, &r->last, 0, r->last.count);
-    *done = r->last.count > 0 || r->from <= r->request->from;
+    const struct rows *found = r->rows.count > 0 ? &r->rows : &r->last;
+    if (found->count > 0) {
+        rows_append(out, found, found->count - 1, found->count);
+    }
+    *done = found->count > 0 || r->from <= r->request->from;
     if (!*done) {
         r->until = r->from - 1;
     }
