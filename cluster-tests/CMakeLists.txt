@@ -120,6 +120,8 @@ foreach(name protocols sources promql history)
     cluster_python_test(metrics.${name} metrics/test_${name}.py)
 endforeach()
 tidemark_threaded(cluster.metrics.promql tidemarkd tidemark)
+cluster_python_test(metrics.thanos_port metrics/test_thanos.py SKIP_CODE)
+tidemark_threaded(cluster.metrics.thanos_port tidemarkd tidemark)
 cluster_python_test(metrics.features metrics/test_features.py SKIP_TEXT)
 cluster_python_test(metrics metrics/test_senders.py LONG SKIP_TEXT CLASSES Failover)
 cluster_python_test(metrics metrics/test_senders.py SKIP_TEXT LABELS cluster nightly

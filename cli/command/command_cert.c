@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The command `tidemark cert create`, which creates a node's TLS certificate and, if needed, a
- * CA. */
+/* The command `tidemark cert create`, which creates the TLS certificate of a node or a login and, if
+ * needed, a CA. */
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -63,7 +63,9 @@ static enum err_code write_pem(const char *dir, const char *name, const struct b
 struct creation {
     const char *dir;
     const char *ca_dir; /* NULL: create a new CA */
-    struct tls_pair ca, node;
+    const char *user;   /* NULL: the certificate is for nodes */
+    const char *certificate_file, *key_file;
+    struct tls_pair ca, leaf;
 };
 
 static enum err_code get_ca(struct creation *c, struct err *e)
@@ -90,12 +92,13 @@ static enum err_code write_all(const struct creation *c, struct err *e)
     if (mkdir(c->dir, DIRECTORY_MODE) != 0 && errno != EEXIST) {
         return err_set(e, ERR_IO, "cannot create %s: %s", c->dir, strerror(errno));
     }
-    bool good = (c->ca_dir != NULL ||
-                 write_pem(c->dir, CA_KEY_FILE, &c->ca.key, SECRET_MODE, e) == ERR_OK) &&
-                (exists(c->dir, TLS_CA_FILE) ||
-                 write_pem(c->dir, TLS_CA_FILE, &c->ca.certificate, PUBLIC_MODE, e) == ERR_OK) &&
-                write_pem(c->dir, TLS_NODE_KEY_FILE, &c->node.key, SECRET_MODE, e) == ERR_OK &&
-                write_pem(c->dir, TLS_NODE_FILE, &c->node.certificate, PUBLIC_MODE, e) == ERR_OK;
+    bool good =
+        (c->ca_dir != NULL ||
+         write_pem(c->dir, CA_KEY_FILE, &c->ca.key, SECRET_MODE, e) == ERR_OK) &&
+        (exists(c->dir, TLS_CA_FILE) ||
+         write_pem(c->dir, TLS_CA_FILE, &c->ca.certificate, PUBLIC_MODE, e) == ERR_OK) &&
+        write_pem(c->dir, c->key_file, &c->leaf.key, SECRET_MODE, e) == ERR_OK &&
+        write_pem(c->dir, c->certificate_file, &c->leaf.certificate, PUBLIC_MODE, e) == ERR_OK;
     return good ? io_sync_dir(io_posix(), c->dir, e) : e->code;
 }
 
@@ -115,17 +118,25 @@ static enum cli_exit create(struct cli *cli, struct creation *c)
     if (get_ca(c, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
-    enum err_code code = tls_issue_node(&c->ca, flag_text(cli->flags, "hosts"),
-                                        (unsigned)flag_uint(cli->flags, "days"), &c->node, &e);
+    unsigned days = (unsigned)flag_uint(cli->flags, "days");
+    enum err_code code = c->user != NULL ? tls_issue_client(&c->ca, c->user, days, &c->leaf, &e)
+                                         : tls_issue_node(&c->ca, flag_text(cli->flags, "hosts"),
+                                                          days, &c->leaf, &e);
     if (code == ERR_INVALID) {
-        return cli_usage(cli, "--hosts: %s", e.text);
+        return cli_usage(cli, "--%s: %s", c->user != NULL ? "client" : "hosts", e.text);
     }
-    if (code != ERR_OK || write_all(c, &e) != ERR_OK || verify(c->dir, &e) != ERR_OK) {
+    if (code != ERR_OK || write_all(c, &e) != ERR_OK ||
+        (c->user == NULL && verify(c->dir, &e) != ERR_OK)) {
         return cli_fail(cli, &e);
     }
     if (c->ca_dir == NULL) {
         cli_note(cli, "created a CA; keep %s/" CA_KEY_FILE " secret, the nodes do not need it",
                  c->dir);
+    }
+    if (c->user != NULL) {
+        cli_note(cli, "created %s/%s, which logs in as %s on the port of --listen-thanos", c->dir,
+                 c->certificate_file, c->user);
+        return cli_done(cli);
     }
     cli_note(cli,
              "created %s/" TLS_NODE_FILE "; nodes take --certs-dir %s, and clients take "
@@ -137,16 +148,23 @@ static enum cli_exit create(struct cli *cli, struct creation *c)
 static enum cli_exit run_create(struct cli *cli)
 {
     struct creation c = {.dir = cli_argument(cli, 0), .ca_dir = flag_text(cli->flags, "ca")};
-    if (flag_text(cli->flags, "hosts") == NULL) {
+    c.user = flag_text(cli->flags, "client");
+    c.certificate_file = c.user != NULL ? "client.crt" : TLS_NODE_FILE;
+    c.key_file = c.user != NULL ? "client.key" : TLS_NODE_KEY_FILE;
+    if (c.user != NULL && flag_text(cli->flags, "hosts") != NULL) {
+        return cli_usage(cli,
+                         "a client's certificate has no hosts: give either --client or --hosts");
+    }
+    if (c.user == NULL && flag_text(cli->flags, "hosts") == NULL) {
         return cli_usage(cli, "--hosts is required: give every name and IP address at which "
                               "clients and other nodes reach the nodes");
     }
     if (!flag_switch(cli->flags, "renew") &&
-        (exists(c.dir, TLS_NODE_FILE) || exists(c.dir, TLS_NODE_KEY_FILE))) {
+        (exists(c.dir, c.certificate_file) || exists(c.dir, c.key_file))) {
         struct err e;
         (void)err_set(&e, ERR_EXISTS,
-                      "%s has a node certificate already; --renew replaces it and keeps the CA",
-                      c.dir);
+                      "%s has a %s certificate already; --renew replaces it and keeps the CA",
+                      c.dir, c.user != NULL ? "client" : "node");
         return cli_fail(cli, &e);
     }
     if (c.ca_dir == NULL && (exists(c.dir, TLS_CA_FILE) || exists(c.dir, CA_KEY_FILE))) {
@@ -154,7 +172,7 @@ static enum cli_exit run_create(struct cli *cli)
     }
     enum cli_exit exit = create(cli, &c);
     tls_pair_deinit(&c.ca);
-    tls_pair_deinit(&c.node);
+    tls_pair_deinit(&c.leaf);
     return exit;
 }
 
@@ -163,18 +181,22 @@ static const struct flag_definition flags[] = {
      .type = FLAG_TEXT,
      .value_name = "HOST,...",
      .help = "every name and IP address at which clients and other nodes reach the nodes"},
+    {.name = "client",
+     .type = FLAG_TEXT,
+     .value_name = "USER",
+     .help = "create client.crt and client.key instead, with which Thanos logs in as this user"},
     {.name = "days",
      .type = FLAG_UINT,
      .value_name = "N",
      .default_value = "730",
-     .help = "how long the node certificate is valid",
+     .help = "how long the certificate is valid",
      .min = 1,
      .max = CA_DAYS},
     {.name = "ca",
      .type = FLAG_FILE,
      .value_name = "DIR",
      .help = "sign with the CA in this directory, and copy only its certificate"},
-    {.name = "renew", .type = FLAG_SWITCH, .help = "replace the node certificate and its key"},
+    {.name = "renew", .type = FLAG_SWITCH, .help = "replace the certificate and its key"},
 };
 
 static const struct cli_command commands[] = {

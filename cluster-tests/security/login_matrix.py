@@ -93,6 +93,16 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
 }
 ENDLESS = {"grpc.health.v1.Health/Watch", "WatchSettings"}
 
+# The port of --listen-thanos serves the database plant. Its logins are certificates.
+THANOS_CALLS: dict[str, tuple[bytes, set[str]]] = {
+    "info.Info/Info": (b"", USERS),
+    "Store/Series": (b"", READER),
+    "Store/LabelNames": (b"", READER),
+    "Store/LabelValues": (b"\12\5shard", READER),
+    "Query/Query": (b"\12\1m", READER),
+    "Query/QueryRange": (b"\12\1m\40\1", READER),
+}
+
 ROUTES: list[tuple[str, str, set[str], int]] = [
     ("GET /livez", "", ANYONE, 200),
     ("GET /readyz", "", ANYONE, 200),

@@ -29,6 +29,7 @@ except ImportError as missing:
     print(f"skipped: {missing}")
     sys.exit(SKIPPED)
 import login_matrix as matrix
+from harness import thanos_client
 from harness.login_client import Grpc, basic, code_of, http_ask, http_connect, http_send
 
 PROGRAMS = take_programs()
@@ -112,6 +113,7 @@ class Rights(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         c = cls.c = cls.enterClassContext(Nodes(tls=True))
+        cls.thanos = thanos_client.listen(c, "plant", "shard=a")
         c.start_with_admin()
         c.run(*CALM)
         cls.leader = c.leader()
@@ -141,6 +143,18 @@ class Rights(unittest.TestCase):
         manual = (ROOT / "docs/reference/rights.md").read_text()
         for name in [*(n for n in matrix.CALLS if "/" not in n), *(r.split()[1] for r in routes)]:
             self.assertIn(name + "`", manual)
+
+    def test_every_call_of_thanos_gives_the_documented_result(self):
+        table = (ROOT / "node/access/request_rights.c").read_text()
+        self.assertEqual(set(matrix.THANOS_CALLS), set(re.findall(r'THANOS\("(.*?)"', table)))
+        for user, node in itertools.product(matrix.USERS | {"nobody"},
+                                            (self.leader, self.follower)):
+            files = thanos_client.certify(self.c, user) if user in matrix.USERS else None
+            refusal = "PERMISSION_DENIED" if files else "UNAUTHENTICATED"
+            with thanos_client.Client([self.thanos[node]], self.c.ca_file, files) as client:
+                for name, (request, allowed) in matrix.THANOS_CALLS.items():
+                    self.assertEqual(code_of(client.start(name, request)),
+                                     "OK" if user in allowed else refusal, (user, name))
 
     def test_every_call_gives_the_documented_result(self):
         for place, node in enumerate((self.leader, self.follower)):

@@ -3,6 +3,7 @@
  * the response. */
 #include "ingest/prometheus/remote_read.h"
 
+#include "base/crc32c.h"
 #include "base/utf8.h"
 #include "ingest/prometheus/remote_histogram.h"
 #include "proto/ingest/wire_list.h"
@@ -16,7 +17,7 @@ enum { SERIES_LABELS = 1, SERIES_SAMPLES, SERIES_HISTOGRAMS = 4 };
 enum { LABEL_NAME = 1, LABEL_VALUE };
 enum { SAMPLE_VALUE = 1, SAMPLE_TIME };
 
-enum { TYPE_SAMPLES };
+enum { TYPE_SAMPLES, TYPE_CHUNKS };
 
 bool remote_read_next_query(struct cursor *request, struct remote_query *out)
 {
@@ -27,7 +28,7 @@ bool remote_read_next_query(struct cursor *request, struct remote_query *out)
         }
     }
     struct cursor c = cursor_of(wire_bytes(request, &f));
-    *out = (struct remote_query){.matchers = c};
+    *out = (struct remote_query){.matchers = c, .matchers_field = QUERY_MATCHERS};
     while (wire_next(&c, &f)) {
         if (f.number == QUERY_START || f.number == QUERY_END) {
             *(f.number == QUERY_START ? &out->from_ms : &out->to_ms) = (int64_t)wire_uint(&c, &f);
@@ -46,7 +47,7 @@ bool remote_read_next_matcher(struct remote_query *q, struct remote_matcher *out
 {
     static const char *const symbols[] = {"=", "!=", "=~", "!~"};
     struct wire_field f = {0};
-    while (f.number != QUERY_MATCHERS) {
+    while (f.number != q->matchers_field) {
         if (!wire_next(&q->matchers, &f)) {
             return false;
         }
@@ -70,6 +71,21 @@ bool remote_read_next_matcher(struct remote_query *q, struct remote_matcher *out
     return true;
 }
 
+/* Returns an unknown type if the list has only such. */
+static uint64_t first_known_type(struct wire_list *types)
+{
+    uint64_t type = TYPE_SAMPLES;
+    while (wire_list_next(types, &type) && type > TYPE_CHUNKS) {
+    }
+    return type;
+}
+
+bool remote_read_prefers_chunks(struct bytes request)
+{
+    struct wire_list types = wire_list_of(request, REQUEST_TYPES, WIRE_VARINT);
+    return first_known_type(&types) == TYPE_CHUNKS;
+}
+
 enum err_code remote_read_check(struct bytes request, struct err *e)
 {
     struct cursor c = cursor_of(request);
@@ -79,15 +95,14 @@ enum err_code remote_read_check(struct bytes request, struct err *e)
         c.bad |= q.matchers.bad;
     }
     struct wire_list types = wire_list_of(request, REQUEST_TYPES, WIRE_VARINT);
-    uint64_t type = TYPE_SAMPLES;
-    while (wire_list_next(&types, &type) && type != TYPE_SAMPLES) {
-    }
+    uint64_t type = first_known_type(&types);
     if (c.bad || types.message.bad) {
         return err_set(e, ERR_INVALID, "the body is not a valid prometheus.ReadRequest");
     }
-    return type == TYPE_SAMPLES
+    return type <= TYPE_CHUNKS
                ? ERR_OK
-               : err_set(e, ERR_INVALID, "chunks are not served: accept the response type SAMPLES");
+               : err_set(e, ERR_INVALID,
+                         "unknown response type: accept SAMPLES or STREAMED_XOR_CHUNKS");
 }
 
 void remote_read_put_label(struct buf *series, struct metric_label label)
@@ -109,4 +124,11 @@ void remote_read_put_sample(struct buf *series, int64_t time_ms, double value,
         wire_put_uint(series, SAMPLE_TIME, (uint64_t)time_ms);
     }
     wire_end(series, mark);
+}
+
+void remote_read_put_frame(struct buf *out, struct bytes message)
+{
+    buf_put_varint(out, message.size);
+    buf_put_u32(out, __builtin_bswap32(crc32c_bytes(message)));
+    buf_put_bytes(out, message);
 }

@@ -23,10 +23,26 @@ TEST(remote_read, a_query_has_its_period_and_its_matchers)
     EXPECT(!remote_read_next_query(&c, &q));
 }
 
-TEST(remote_read, a_request_must_be_valid_and_accept_samples)
+TEST(remote_read, a_request_must_be_valid_and_accept_a_known_type)
 {
     EXPECT_OK(remote_read_check(BYTES(QUERY "\22\2\1\0"), &err));
-    EXPECT_INT(remote_read_check(BYTES(QUERY "\22\1\1"), &err), ERR_INVALID);
+    EXPECT_OK(remote_read_check(BYTES(QUERY "\22\1\1"), &err));
+    EXPECT_INT(remote_read_check(BYTES(QUERY "\22\1\2"), &err), ERR_INVALID);
     EXPECT_INT(remote_read_check(BYTES("\12\4\32\2\10\4"), &err), ERR_INVALID);
     EXPECT_INT(remote_read_check(BYTES("\12\5\32\3\32\1\377"), &err), ERR_INVALID);
+}
+
+TEST(remote_read, the_first_known_response_type_counts)
+{
+    EXPECT(!remote_read_prefers_chunks(BYTES(QUERY)));
+    EXPECT(!remote_read_prefers_chunks(BYTES(QUERY "\22\2\0\1")));
+    EXPECT(remote_read_prefers_chunks(BYTES(QUERY "\22\3\7\1\0")));
+}
+
+TEST(remote_read, a_frame_has_its_size_and_its_checksum)
+{
+    struct buf frame = {0};
+    remote_read_put_frame(&frame, BYTES("123456789"));
+    EXPECT(bytes_equal(buf_bytes(&frame), BYTES("\11\343\6\222\203123456789")));
+    buf_deinit(&frame);
 }

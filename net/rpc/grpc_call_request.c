@@ -108,15 +108,24 @@ static void limit_probe(struct grpc_call *call)
     }
 }
 
+const struct tls_session *grpc_call_tls(const struct grpc_call *call)
+{
+    return call->conn != NULL ? call->conn->net.conn.tls.session : NULL;
+}
+
 /* Asks the access guard about a call, which is then admitted, held until its login is checked, or
  * rejected. */
 static void ask_guard(struct grpc_call *call)
 {
     const struct request_guard *guard = call->server->options.guard;
+    const struct tls_session *tls = grpc_call_tls(call);
+    char name[GUARD_NAME_SIZE];
     struct guard_request request = {
         .path = call->method->path,
         .peer = call->peer,
         .authorization = grpc_call_metadata(call, "authorization"),
+        .certified_name =
+            tls != NULL && tls_session_peer_name(tls, name, sizeof name) ? name : NULL,
         .login = &call->conn->login,
         .pass = &call->pass,
     };

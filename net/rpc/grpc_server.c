@@ -195,6 +195,7 @@ enum err_code grpc_server_open(const struct grpc_server_options *options, struct
         .owner = s,
         .log = options->log,
         .tls = s->options.tls,
+        .asks_certificate = s->options.asks_certificate,
         .connections_max = s->options.connections_max,
         .timeout_ms_min = shortest_timeout_ms(&s->options),
     };

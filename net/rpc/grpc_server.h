@@ -40,6 +40,7 @@ struct grpc_call;
 struct grpc_server;
 struct log;
 struct tls_context;
+struct tls_session;
 struct uv_loop_s;
 
 #define GRPC_NO_DEADLINE UINT64_MAX
@@ -66,6 +67,7 @@ struct grpc_method {
 struct grpc_server_options {
     struct uv_loop_s *loop;
     struct tls_context *tls; /* borrowed; NULL: no TLS */
+    bool asks_certificate;   /* clients may show a certificate, whose name the guard gets */
     const struct log *log;   /* NULL: no logging */
     const char *address;     /* "host:port"; port 0 picks a free port */
     size_t message_size_max; /* limit for a request message. 0: LIMIT_MESSAGE_SIZE_MAX */
@@ -157,6 +159,8 @@ bool grpc_call_is_cancelled(const struct grpc_call *call);
 uint64_t grpc_call_deadline_ms(const struct grpc_call *call);
 /* The client's address: "127.0.0.1:51000". */
 const char *grpc_call_peer(const struct grpc_call *call);
+/* The connection's TLS session, or NULL. */
+const struct tls_session *grpc_call_tls(const struct grpc_call *call);
 const char *grpc_call_path(const struct grpc_call *call);
 const struct guard_pass *grpc_call_pass(const struct grpc_call *call);
 void grpc_call_set_reported(struct grpc_call *call); /* see struct guard_pass */

@@ -185,6 +185,7 @@ static struct http_refusal take_target(struct reader *r, struct bytes target, st
 static struct http_refusal take_version(struct bytes version, struct http_head *h)
 {
     if (bytes_equal(version, bytes_str("HTTP/1.1"))) {
+        h->is_1_1 = true;
         h->keep_alive = true;
         return fine;
     }
@@ -282,7 +283,7 @@ static struct http_refusal judge_framing(struct http_head *h, bool is_old)
 static struct http_refusal judge_headers(struct http_head *h)
 {
     const char *value = NULL;
-    bool is_old = !h->keep_alive;
+    bool is_old = !h->is_1_1;
     size_t hosts = http_pairs_count(&h->headers, "host", &value);
     if (hosts > 1 || (hosts == 0 && !is_old)) {
         return bad("the request must have exactly one Host header");

@@ -37,6 +37,7 @@ struct http_head {
     struct http_pairs headers;    /* names in lower case */
     enum http_framing framing;
     uint64_t body_size; /* the Content-Length, for HTTP_SIZED */
+    bool is_1_1;        /* the version is not HTTP/1.0 */
     bool keep_alive;    /* the connection may serve another request */
     bool wants_go;      /* the client waits for "100 Continue" before it sends the body */
 };

@@ -297,7 +297,7 @@ void http_request_answer(struct http_request *r, enum http_status status, const 
         r->server->stats.requests_open--;
     }
     if (r->stream != NULL) {
-        http_stream_flush(r->stream);
+        body = http_stream_end(r->stream, status, body);
     }
     if (r->conn != NULL) {
         struct http_answer answer = {

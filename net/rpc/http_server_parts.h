@@ -132,6 +132,8 @@ void http_conn_end(struct http_conn *c);
 /* These pass the stream's pending data to the connection. Flush does so now. Wake schedules it for
  * when the earlier output is sent. */
 void http_stream_flush(struct http_stream *s);
+/* Sends the remaining pieces, and returns the bytes that stand for the answer's body. */
+struct bytes http_stream_end(struct http_stream *s, enum http_status status, struct bytes body);
 void http_stream_wake(struct http_stream *s);
 void http_stream_close(struct http_stream *s);
 

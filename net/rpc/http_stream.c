@@ -1,43 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Passes the pieces of a streamed HTTP response from a producer thread to the event loop, with
- * backpressure. */
+/* Writes the pieces of a streamed HTTP response to the connection, as it has space for them. */
 #include "rpc/http_stream.h"
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "rpc/http_server_parts.h"
 
-enum { MILLISECOND_NS = 1000 * 1000 };
-
 struct http_stream {
-    uv_async_t async;
+    struct net_handoff *handoff;
     struct http_request *request;
     const char *type;
-    uv_mutex_t mutex; /* guards the fields below */
-    uv_cond_t changed;
-    struct buf pending;
-    bool is_lost;
+    bool is_chunked;
+    void (*begin)(void *owner); /* may be NULL */
+    void *owner;
 };
+
+static void send_piece(const struct http_stream *s, struct bytes piece)
+{
+    struct http_request *r = s->request;
+    if (piece.size == 0) {
+        return;
+    }
+    if (!r->conn->streams && s->begin != NULL) {
+        s->begin(s->owner);
+    }
+    if (!r->conn->streams && s->is_chunked) {
+        http_request_put_header(r, "Transfer-Encoding", "chunked");
+    }
+    struct http_answer answer = {
+        .status = HTTP_OK, .type = s->type, .headers = buf_bytes(&r->headers)};
+    answer.body = s->is_chunked ? (struct bytes){0} : piece;
+    http_conn_send_piece(r->conn, &answer);
+    if (s->is_chunked) {
+        buf_printf(&r->conn->out, "%zx\r\n", piece.size);
+        buf_put_bytes(&r->conn->out, piece);
+        buf_put_bytes(&r->conn->out, bytes_str("\r\n"));
+    }
+}
 
 void http_stream_flush(struct http_stream *s)
 {
-    struct http_request *r = s->request;
-    uv_mutex_lock(&s->mutex);
-    s->is_lost = r->conn == NULL;
-    if (!s->is_lost && s->pending.size > 0) {
-        http_conn_send_piece(r->conn, &(struct http_answer){.status = HTTP_OK,
-                                                            .type = s->type,
-                                                            .headers = buf_bytes(&r->headers),
-                                                            .body = buf_bytes(&s->pending)});
+    if (s->request->conn == NULL) {
+        net_handoff_lose(s->handoff);
+    } else {
+        send_piece(s, net_handoff_take(s->handoff));
     }
-    buf_reset(&s->pending);
-    uv_cond_signal(&s->changed);
-    uv_mutex_unlock(&s->mutex);
 }
 
-static void on_woken(uv_async_t *async)
+struct bytes http_stream_end(struct http_stream *s, enum http_status status, struct bytes body)
 {
-    struct http_stream *s = async->data;
+    const struct http_conn *c = s->request->conn;
+    s->begin = NULL; /* the answer has brought its headers */
+    http_stream_flush(s);
+    if (c == NULL || !c->streams || !s->is_chunked) {
+        return body;
+    }
+    if (status != HTTP_OK) {
+        return (struct bytes){0};
+    }
+    send_piece(s, body);
+    return bytes_str("0\r\n\r\n");
+}
+
+static void on_woken(void *stream)
+{
+    struct http_stream *s = stream;
     const struct http_conn *c = s->request->conn;
     if (c == NULL || c->out.size == 0) {
         http_stream_flush(s);
@@ -46,56 +73,33 @@ static void on_woken(uv_async_t *async)
 
 void http_stream_wake(struct http_stream *s)
 {
-    int rv = uv_async_send(&s->async);
-    CHECK(rv == 0);
+    net_handoff_wake(s->handoff);
 }
 
-struct http_stream *http_stream_open(struct http_request *r, const char *type)
+struct net_handoff *http_stream_open(struct http_request *r, const char *type)
 {
     CHECK(r->conn != NULL);
     CHECK(r->stream == NULL);
     struct http_stream *s = mem_zalloc(sizeof *s);
     s->request = r;
     s->type = type;
-    int rv = uv_mutex_init(&s->mutex);
-    rv |= uv_cond_init(&s->changed);
-    rv |= uv_async_init(r->server->loop.uv, &s->async, on_woken);
-    CHECK(rv == 0);
-    s->async.data = s;
+    s->handoff = net_handoff_open(r->server->loop.uv, on_woken, s);
     r->stream = s;
-    return s;
+    return s->handoff;
 }
 
-static void on_closed(uv_handle_t *handle)
+struct net_handoff *http_stream_open_chunked(struct http_request *r, const char *type,
+                                             void (*begin)(void *owner), void *owner)
 {
-    struct http_stream *s = handle->data;
-    uv_cond_destroy(&s->changed);
-    uv_mutex_destroy(&s->mutex);
-    buf_deinit(&s->pending);
-    mem_free(s);
+    struct net_handoff *handoff = http_stream_open(r, type);
+    r->stream->is_chunked = r->head.is_1_1;
+    r->stream->begin = begin;
+    r->stream->owner = owner;
+    return handoff;
 }
 
 void http_stream_close(struct http_stream *s)
 {
-    uv_close((uv_handle_t *)&s->async, on_closed);
-}
-
-void http_stream_write(struct http_stream *s, struct bytes piece)
-{
-    uv_mutex_lock(&s->mutex);
-    buf_put_bytes(&s->pending, piece);
-    uv_mutex_unlock(&s->mutex);
-    http_stream_wake(s);
-}
-
-enum http_stream_state http_stream_wait(struct http_stream *s, uint64_t timeout_ms)
-{
-    uv_mutex_lock(&s->mutex);
-    if (!s->is_lost && s->pending.size > 0 && timeout_ms > 0) {
-        (void)uv_cond_timedwait(&s->changed, &s->mutex, timeout_ms * MILLISECOND_NS);
-    }
-    enum http_stream_state state = s->pending.size > 0 ? HTTP_STREAM_BUSY : HTTP_STREAM_READY;
-    state = s->is_lost ? HTTP_STREAM_LOST : state;
-    uv_mutex_unlock(&s->mutex);
-    return state;
+    net_handoff_close(s->handoff);
+    mem_free(s);
 }

@@ -45,7 +45,8 @@ static void accept_client(struct net_server *s)
         c->conn.ops = &failed_ops; /* free the connection without involving the protocol */
         return;
     }
-    net_conn_accept_tls(&c->conn, s->options.tls, protocol->tls_protocol);
+    net_conn_accept_tls(&c->conn, s->options.tls,
+                        s->options.asks_certificate ? TLS_GRPC_LOGIN : protocol->tls_protocol);
     LIST_INSERT_HEAD(&s->clients, c, entry);
     s->client_count++;
     s->accepted_count++;

@@ -46,6 +46,7 @@ struct net_server_options {
     void *owner;
     const struct log *log;   /* NULL: no logging */
     struct tls_context *tls; /* borrowed; NULL: no TLS */
+    bool asks_certificate;   /* TLS_GRPC_LOGIN replaces the protocol's tls_protocol */
     size_t connections_max;
     unsigned timeout_ms_min; /* the protocol's shortest timeout, which sets the sweep interval */
 };

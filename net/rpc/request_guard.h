@@ -58,6 +58,7 @@ struct guard_request {
     const void *rule; /* the HTTP route's access rule */
     const char *peer;
     const char *authorization;   /* the Authorization header, or NULL */
+    const char *certified_name;  /* the common name of a verified certificate, or NULL */
     const char *user, *password; /* the HTTP parameters u and p; NULL: none */
     const char *host;            /* the Host header, or NULL */
     bool from_browser;           /* see http_request_is_from_browser() */

@@ -93,6 +93,7 @@ static int choose_certificate(SSL *ssl, int *alert, void *context)
         (void)SSL_set_SSL_CTX(ssl, c->own.ssl);
     }
     pthread_mutex_unlock(&c->mutex);
+    tls_context_trust_logins(c, ssl); /* SSL_set_SSL_CTX() has reset the CAs */
     return SSL_TLSEXT_ERR_OK;
 }
 
@@ -109,6 +110,7 @@ static enum err_code reload_files(struct tls_context *c, const char *dir, enum t
     }
     pthread_mutex_lock(&c->mutex);
     SSL_CTX_free(files->ssl); /* open sessions keep their own references */
+    SSL_CTX_free(files->logins);
     *files = fresh;
     pthread_mutex_unlock(&c->mutex);
     return ERR_OK;
@@ -175,6 +177,7 @@ void tls_context_close(struct tls_context *c)
 {
     if (c != NULL) {
         SSL_CTX_free(c->own.ssl);
+        SSL_CTX_free(c->own.logins);
         SSL_CTX_free(c->server.ssl);
         pthread_mutex_destroy(&c->mutex);
         mem_free(c);
@@ -218,4 +221,13 @@ SSL *tls_context_new_ssl(struct tls_context *c, bool for_peer)
     pthread_mutex_unlock(&c->mutex);
     CHECK(ssl != NULL);
     return ssl;
+}
+
+void tls_context_trust_logins(struct tls_context *c, SSL *ssl)
+{
+    pthread_mutex_lock(&c->mutex);
+    X509_STORE *cas = SSL_CTX_get_cert_store(c->own.logins != NULL ? c->own.logins : c->own.ssl);
+    long rv = SSL_set1_verify_cert_store(ssl, cas);
+    pthread_mutex_unlock(&c->mutex);
+    CHECK(rv == 1);
 }

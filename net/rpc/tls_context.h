@@ -20,6 +20,7 @@
 
 #define TLS_NODE_NAME "tidemark-node"
 #define TLS_CA_FILE "ca.crt"
+#define TLS_CLIENT_CA_FILE "client-ca.crt"
 #define TLS_NODE_FILE "node.crt"
 #define TLS_NODE_KEY_FILE "node.key"
 
@@ -79,6 +80,8 @@ bool tls_context_covers_for_clients(const struct tls_context *c, const char *hos
 /* For tls_session. The caller owns the result, and sets its app data to the name of the protocol
  * that ALPN is to select. */
 struct ssl_st *tls_context_new_ssl(struct tls_context *c, bool for_peer);
+/* Makes the session verify its client with the CAs for logins (tls_files.h). */
+void tls_context_trust_logins(struct tls_context *c, struct ssl_st *ssl);
 bool tls_certificate_is_of_node(struct x509_st *certificate);
 /* Describes the oldest error that OpenSSL has queued for this thread, and empties the queue. */
 const char *tls_take_error(void);

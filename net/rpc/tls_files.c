@@ -312,6 +312,18 @@ static enum err_code check_server(const struct tls_files *f, const char *path, s
                         : err_set(e, ERR_INVALID, "%s cannot serve clients: %s", path, flaw);
 }
 
+static enum err_code load_login_cas(const char *dir, struct tls_files *f, struct err *e)
+{
+    char path[IO_PATH_MAX];
+    struct stat status;
+    if (io_join(path, dir, TLS_CLIENT_CA_FILE, e) != ERR_OK) {
+        return ERR_INVALID;
+    }
+    return lstat(path, &status) != 0 && errno == ENOENT
+               ? ERR_OK
+               : tls_files_load_client(path, &f->logins, e);
+}
+
 enum err_code tls_files_load(const char *dir, enum tls_files_use use, struct tls_files *out,
                              struct err *e)
 {
@@ -324,6 +336,9 @@ enum err_code tls_files_load(const char *dir, enum tls_files_use use, struct tls
                        (use == TLS_FILES_EITHER && tls_certificate_is_of_node(certificate));
         f.own = validity_of(certificate);
         code = as_node ? check_node(&f, dir, path, use, e) : check_server(&f, path, e);
+    }
+    if (code == ERR_OK && use != TLS_FILES_SERVER) {
+        code = load_login_cas(dir, &f, e);
     }
     if (code != ERR_OK) {
         SSL_CTX_free(f.ssl);
@@ -362,6 +377,7 @@ static struct hash128 add_stamp(struct hash128 stamp, const char *dir, const cha
 uint64_t tls_files_stamp(const char *dir)
 {
     struct hash128 stamp = add_stamp((struct hash128){0}, dir, TLS_CA_FILE);
+    stamp = add_stamp(stamp, dir, TLS_CLIENT_CA_FILE);
     for (size_t i = 0; i < PAIR_COUNT; i++) {
         stamp = add_stamp(add_stamp(stamp, dir, pairs[i].certificate), dir, pairs[i].key);
     }

@@ -9,7 +9,8 @@
  *   server.crt, server.key        PostgreSQL
  *   fullchain.pem, privkey.pem    certbot
  *
- * A node's certificate also needs ca.crt, with the CAs that the node trusts. Every failure is
+ * A node's certificate also needs ca.crt, with the CAs that the node trusts. They also sign the
+ * certificates of logins, unless client-ca.crt has other CAs for those. Every failure is
  * ERR_INVALID and names the file. Any thread. */
 #ifndef TIDEMARK_RPC_TLS_FILES_H
 #define TIDEMARK_RPC_TLS_FILES_H
@@ -26,13 +27,15 @@ enum tls_files_use {
 
 struct tls_files {
     struct ssl_ctx_st *ssl; /* owned */
+    struct ssl_ctx_st
+        *logins; /* owned; has the CAs of client-ca.crt; NULL: there is no such file */
     bool of_node;
     struct tls_validity own;
     struct tls_validity ca;  /* for a node certificate: the CA in its chain that expires first */
     const char *exposed_key; /* the name of the key's file, if every user may read it */
 };
 
-/* The caller owns out->ssl. */
+/* The caller owns out->ssl and out->logins. */
 MUST_CHECK enum err_code tls_files_load(const char *dir, enum tls_files_use use,
                                         struct tls_files *out, struct err *e);
 /* A client's context that trusts the CAs in 'ca_file', or none for NULL. The caller owns *out. */

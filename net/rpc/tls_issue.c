@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Generates keys and X.509 certificates for a CA and for nodes with OpenSSL. */
+/* Generates keys and X.509 certificates for a CA, nodes and logins with OpenSSL. */
 #include "rpc/tls_issue.h"
 
 #include "base/check.h"
@@ -99,7 +99,7 @@ static bool begin(struct identity *id, const char *name, unsigned days)
            set_serial(c) && X509_set_pubkey(c, id->key) == 1 &&
            X509_gmtime_adj(X509_getm_notBefore(c), -BACKDATE_S) != NULL &&
            X509_time_adj_ex(X509_getm_notAfter(c), (int)days, 0, NULL) != NULL &&
-           X509_NAME_add_entry_by_NID(X509_get_subject_name(c), NID_commonName, MBSTRING_ASC,
+           X509_NAME_add_entry_by_NID(X509_get_subject_name(c), NID_commonName, MBSTRING_UTF8,
                                       (const uint8_t *)name, -1, -1, 0) == 1;
 }
 
@@ -187,6 +187,14 @@ static enum err_code read_ca(const struct tls_pair *pair, struct identity *ca, s
     return ERR_OK;
 }
 
+static bool begin_leaf(struct identity *id, const char *name, unsigned days, const char *usages)
+{
+    return begin(id, name, days) &&
+           extend(id->certificate, NULL, NID_basic_constraints, "critical,CA:FALSE") &&
+           extend(id->certificate, NULL, NID_key_usage, "critical,digitalSignature") &&
+           extend(id->certificate, NULL, NID_ext_key_usage, usages);
+}
+
 enum err_code tls_issue_node(const struct tls_pair *ca, const char *hosts, unsigned days,
                              struct tls_pair *out, struct err *e)
 {
@@ -199,16 +207,31 @@ enum err_code tls_issue_node(const struct tls_pair *ca, const char *hosts, unsig
     }
     if (code == ERR_OK) {
         struct identity node = {0};
-        bool good = begin(&node, TLS_NODE_NAME, days) &&
-                    extend(node.certificate, NULL, NID_basic_constraints, "critical,CA:FALSE") &&
-                    extend(node.certificate, NULL, NID_key_usage, "critical,digitalSignature") &&
-                    extend(node.certificate, NULL, NID_ext_key_usage, "serverAuth,clientAuth") &&
+        bool good = begin_leaf(&node, TLS_NODE_NAME, days, "serverAuth,clientAuth") &&
                     X509_add1_ext_i2d(node.certificate, NID_subject_alt_name, names, 0, 0) == 1 &&
                     sign(node.certificate, &signer);
         code = finish(good, &node, out, e);
     }
     free_identity(&signer);
     GENERAL_NAMES_free(names);
+    return code;
+}
+
+enum err_code tls_issue_client(const struct tls_pair *ca, const char *user, unsigned days,
+                               struct tls_pair *out, struct err *e)
+{
+    if (user[0] == '\0' || strlen(user) > ub_common_name) {
+        return err_set(e, ERR_INVALID, "the name must have 1 to %d bytes", ub_common_name);
+    }
+    struct identity signer = {0};
+    enum err_code code = read_ca(ca, &signer, e);
+    if (code == ERR_OK) {
+        struct identity client = {0};
+        bool good =
+            begin_leaf(&client, user, days, "clientAuth") && sign(client.certificate, &signer);
+        code = finish(good, &client, out, e);
+    }
+    free_identity(&signer);
     return code;
 }
 

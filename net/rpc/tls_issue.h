@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Makes the certificates of a CA and of nodes (tls_context.h), in memory and in PEM format.
+/* Makes the certificates of a CA, of nodes and of logins (tls_context.h), in memory and in PEM format.
  *
  * Keys are ECDSA P-256. A certificate is valid from an hour ago, because clocks differ. */
 #ifndef TIDEMARK_RPC_TLS_ISSUE_H
@@ -21,6 +21,10 @@ MUST_CHECK enum err_code tls_issue_ca(unsigned days, struct tls_pair *out, struc
  * ERR_CORRUPT: the CA cannot sign. */
 MUST_CHECK enum err_code tls_issue_node(const struct tls_pair *ca, const char *hosts, unsigned days,
                                         struct tls_pair *out, struct err *e);
+/* Creates a certificate that logs in as 'user', and is no node's. ERR_INVALID: a certificate cannot
+ * hold that name. */
+MUST_CHECK enum err_code tls_issue_client(const struct tls_pair *ca, const char *user,
+                                          unsigned days, struct tls_pair *out, struct err *e);
 /* Wipes the private key and frees both buffers. */
 void tls_pair_deinit(struct tls_pair *p);
 

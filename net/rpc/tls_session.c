@@ -14,10 +14,8 @@ enum { FAILURE_SIZE = 256, RECORD_OVERHEAD_MAX = 32, PENDING_SIZE_MAX = 256 * 10
 
 /* The ALPN protocol names, each prefixed with its length. */
 static const char *const protocol_names[] = {
-    [TLS_PEER] = "\015tidemark-peer",
-    [TLS_GRPC] = "\002h2",
-    [TLS_HTTP] = "\010http/1.1",
-    [TLS_SQL] = "\012postgresql",
+    [TLS_PEER] = "\015tidemark-peer", [TLS_GRPC] = "\002h2",        [TLS_GRPC_LOGIN] = "\002h2",
+    [TLS_HTTP] = "\010http/1.1",      [TLS_SQL] = "\012postgresql",
 };
 
 struct tls_session {
@@ -124,7 +122,10 @@ static struct tls_session *open_session(struct tls_context *c, enum tls_protocol
 struct tls_session *tls_session_accept(struct tls_context *c, enum tls_protocol protocol)
 {
     struct tls_session *s = open_session(c, protocol);
-    if (protocol != TLS_PEER) {
+    if (protocol == TLS_GRPC_LOGIN) {
+        tls_context_trust_logins(c, s->ssl);
+        SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
+    } else if (protocol != TLS_PEER) {
         SSL_set_verify(s->ssl, SSL_VERIFY_NONE, NULL);
     }
     SSL_set_accept_state(s->ssl);
@@ -180,8 +181,10 @@ static void describe_rejection(struct tls_session *s, long verdict)
                        s->host);
         return;
     }
+    bool is_login = SSL_is_server(s->ssl) == 1 && SSL_get_verify_callback(s->ssl) != verify_node;
     if (verdict == X509_V_ERR_INVALID_PURPOSE) {
-        text = "it is not a node's certificate, or its CA may not issue one";
+        text = is_login ? "its key usages do not allow clientAuth"
+                        : "it is not a node's certificate, or its CA may not issue one";
     } else if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
                verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
                verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT) {
@@ -238,6 +241,29 @@ int tls_session_describe(const struct tls_session *s, const char **version, cons
     *version = SSL_get_version(s->ssl);
     *cipher = SSL_get_cipher_name(s->ssl);
     return SSL_get_cipher_bits(s->ssl, NULL);
+}
+
+bool tls_session_peer_name(const struct tls_session *s, char *dst, size_t capacity)
+{
+    const X509 *certificate = SSL_get0_peer_certificate(s->ssl);
+    if (certificate == NULL || SSL_get_verify_result(s->ssl) != X509_V_OK) {
+        return false;
+    }
+    const X509_NAME *subject = X509_get_subject_name(certificate);
+    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    if (at < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, at) >= 0) {
+        return false;
+    }
+    unsigned char *name = NULL;
+    int size =
+        ASN1_STRING_to_UTF8(&name, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+    bool fits = size > 0 && (size_t)size < capacity && memchr(name, 0, (size_t)size) == NULL;
+    if (fits) {
+        memcpy(dst, name, (size_t)size);
+        dst[size] = '\0';
+    }
+    OPENSSL_free(name);
+    return fits;
 }
 
 bool tls_session_has_protocol(const struct tls_session *s)

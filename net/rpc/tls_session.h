@@ -7,7 +7,8 @@
  * Any call may leave bytes to send, such as the alert that explains a failure. An empty write
  * returns just those bytes. A failure is final.
  *
- * Between nodes (TLS_PEER), both sides must show a node's certificate. Other clients show none. The
+ * Between nodes (TLS_PEER), both sides must show a node's certificate. With TLS_GRPC_LOGIN, a client
+ * may show a certificate, which must then be valid. Other clients show none. The
  * connecting side verifies the host name. A session belongs to one thread at a time. */
 #ifndef TIDEMARK_RPC_TLS_SESSION_H
 #define TIDEMARK_RPC_TLS_SESSION_H
@@ -20,7 +21,7 @@ enum {
     TLS_RECORD_SIZE_MAX = 16 * 1024,    /* plaintext bytes in one record */
 };
 
-enum tls_protocol { TLS_PEER, TLS_GRPC, TLS_HTTP, TLS_SQL };
+enum tls_protocol { TLS_PEER, TLS_GRPC, TLS_HTTP, TLS_SQL, TLS_GRPC_LOGIN };
 
 enum tls_result {
     TLS_DONE,
@@ -53,6 +54,9 @@ void tls_session_finish(struct tls_session *s);
 /* After the handshake: gives the protocol version and cipher as static strings, and returns the key
  * length in bits. */
 int tls_session_describe(const struct tls_session *s, const char **version, const char **cipher);
+/* After the handshake: copies the common name of the other side's verified certificate. Returns
+ * false unless there is exactly one, which fits and has no zero byte. */
+bool tls_session_peer_name(const struct tls_session *s, char *dst, size_t capacity);
 /* After the handshake: whether ALPN has selected the protocol. */
 bool tls_session_has_protocol(const struct tls_session *s);
 /* After the handshake: appends the hash of this side's certificate, for tls-server-end-point. It

@@ -16,6 +16,9 @@
 
 enum { CACHE_SETS = 4096, CACHE_WAYS = 4, READ_MS_MAX = 500 };
 
+/* A connection's login state. A login by password stores an odd value. */
+enum { LOGIN_WITHOUT_PASSWORD = 2 };
+
 enum state { READING, QUEUED, HASHING, ACCEPTED, REJECTED, THROTTLED };
 
 static const unsigned allowed[] = {
@@ -343,13 +346,39 @@ enum guard_verdict login_checker_ask(struct login_checker *c, const struct acces
     } else if (s.secret.size == SECRET_TOKEN_SIZE - 1 && access_login_token(a, s.secret, &actor)) {
         r->pass->actor = actor;
         if (*r->login == 0) {
-            *r->login = 2; /* marks a login by token; a login by password stores an odd value */
+            *r->login = LOGIN_WITHOUT_PASSWORD;
         }
     } else {
         verdict = check_password(c, a, r, &s, why);
     }
     login_secret_deinit(&s);
     return verdict;
+}
+
+enum guard_verdict login_checker_certify(struct login_checker *c, const struct access *a,
+                                         const struct guard_request *r, struct err *why)
+{
+    if (r->certified_name == NULL) {
+        (void)err_set(why, ERR_PERMISSION,
+                      "login required: this port needs TLS and a client certificate whose common "
+                      "name is a user; see 'tidemark cert create --client'");
+        return GUARD_UNAUTHENTICATED;
+    }
+    const struct access_user *user = access_find_user(a, bytes_str(r->certified_name));
+    if (user != NULL) {
+        r->pass->actor = (struct actor){.user = user->id};
+        *r->login = LOGIN_WITHOUT_PASSWORD;
+        return GUARD_ADMIT;
+    }
+    if (member_is_cut_off(c->options.member)) {
+        return refuse_unconfirmed(why);
+    }
+    login_throttle_failed(c->options.throttle, r->peer, "grpc", NULL);
+    (void)err_set(
+        why, ERR_PERMISSION,
+        "login failed: the certificate names the user \"%s\", who does not exist; create that user",
+        r->certified_name);
+    return GUARD_UNAUTHENTICATED;
 }
 
 /* --- opening and closing --- */

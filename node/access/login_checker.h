@@ -48,6 +48,9 @@ void login_checker_close(struct login_checker *c); /* no job may be in flight; a
  * GUARD_UNAVAILABLE. So is every refusal of a well-formed login on a node that is cut off. */
 enum guard_verdict login_checker_ask(struct login_checker *c, const struct access *a,
                                      const struct guard_request *r, struct err *why);
+/* The same for the user whom the client's certificate names. It never returns GUARD_WAIT. */
+enum guard_verdict login_checker_certify(struct login_checker *c, const struct access *a,
+                                         const struct guard_request *r, struct err *why);
 /* Advances the waiting login attempts. Call it a few times a second. */
 void login_checker_tick(struct login_checker *c);
 

@@ -10,6 +10,7 @@
 #define DATA(name) .path = "/tidemark.v1.Data/" name
 #define ADMIN(name) .path = "/tidemark.v1.Admin/" name
 #define CHANGES(name) .path = "/tidemark.v1.Changes/" name
+#define THANOS(name) .path = "/thanos." name, .by_certificate = true
 #define ON_TABLE(bits, message)                                                                    \
     .need = NEED_RIGHTS, .rights = (bits), .database = PB_##message##_DATABASE,                    \
     .table = PB_##message##_TABLE
@@ -80,6 +81,14 @@ static const struct request_rule rules[] = {
     {CHANGES("DropSlot"), ADMIN_CHANGE("use replication slots")},
     {CHANGES("ReadChanges"), .need = NEED_ADMIN, .action = "use replication slots"},
     {CHANGES("ListSlots"), .need = NEED_LOGIN},
+
+    /* Thanos leaves out a cluster whose Info fails, so that needs no leader. */
+    {THANOS("info.Info/Info"), .need = NEED_LOGIN, .diagnostic = true},
+    {THANOS("Store/Series"), .need = NEED_HANDLER},
+    {THANOS("Store/LabelNames"), .need = NEED_HANDLER},
+    {THANOS("Store/LabelValues"), .need = NEED_HANDLER},
+    {THANOS("Query/Query"), .need = NEED_HANDLER},
+    {THANOS("Query/QueryRange"), .need = NEED_HANDLER},
 
     {.path = "/grpc.health.v1.Health/Check", .need = NEED_NOTHING},
     {.path = "/grpc.health.v1.Health/Watch", .need = NEED_NOTHING},

@@ -40,8 +40,9 @@ struct request_rule {
     bool diagnostic;
     /* A node that cannot check logins still responds, but only with its identity. */
     bool identifies;
-    bool batch;   /* see struct guard_pass */
-    bool metrics; /* --metrics-without-login allows the request without a login */
+    bool by_certificate; /* the login is the client's certificate, not a password or token */
+    bool batch;          /* see struct guard_pass */
+    bool metrics;        /* --metrics-without-login allows the request without a login */
     /* Without users, Host must be known (known_hosts.h) for every client, not only for browsers. */
     bool always_checks_host;
 };

@@ -12,6 +12,7 @@
 #include "io/object_url.h"
 #include "node/config/config_option.h"
 #include "node/config/restore_flags.h"
+#include "promql/thanos/thanos_api.h"
 #include "rpc/net_address.h"
 
 static const char prefix[] = "TIDEMARK_";
@@ -372,6 +373,18 @@ static enum err_code check_tls(const struct config *c, struct err *e)
     return ERR_OK;
 }
 
+static enum err_code check_thanos(const struct config *c, struct err *e)
+{
+    if (strcmp(c->listen_thanos, "off") != 0 && c->thanos_database[0] == '\0') {
+        return err_set(e, ERR_INVALID,
+                       "listen-thanos serves one database: name it in thanos-database");
+    }
+    struct buf labels = {0};
+    enum err_code code = thanos_read_labels(c->thanos_labels, &labels, e);
+    buf_deinit(&labels);
+    return code == ERR_OK ? ERR_OK : err_wrap(e, "thanos-labels");
+}
+
 static enum err_code check_buckets(struct config *c, struct err *e)
 {
     char place[IO_PATH_MAX];
@@ -520,6 +533,9 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
         code = check_tls(out, e);
     }
     if (code == ERR_OK) {
+        code = check_thanos(out, e);
+    }
+    if (code == ERR_OK) {
         code = check_buckets(out, e);
     }
     if (code == ERR_OK) {
@@ -550,7 +566,8 @@ static bool is_reachable_from_elsewhere(const char *address)
 bool config_is_exposed(const struct config *c)
 {
     return is_beyond_loopback(c->listen_client) || is_beyond_loopback(c->listen_peer) ||
-           is_beyond_loopback(c->listen_http) || is_beyond_loopback(c->listen_sql);
+           is_beyond_loopback(c->listen_http) || is_beyond_loopback(c->listen_sql) ||
+           is_beyond_loopback(c->listen_thanos);
 }
 
 bool config_is_hidden_from_clients(const struct config *c)

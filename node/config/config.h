@@ -68,6 +68,10 @@ struct config {
     enum config_switch console;
     enum config_switch metrics_names;
 
+    char listen_thanos[LIMIT_ADDRESS_SIZE_MAX + 1]; /* an address or "off" */
+    char thanos_database[IO_PATH_MAX];
+    char thanos_labels[IO_PATH_MAX]; /* NAME=VALUE, separated by commas */
+
     /* Names allowed in the HTTP Host header, separated by commas. */
     char http_hosts[CONFIG_HOSTS_SIZE];
     /* http_hosts plus the node's own addresses. */

@@ -121,6 +121,16 @@ static const struct config_option options[] = {
      .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql' and "
              "all queries over HTTP; if the default address is in use, the node does not listen "
              "on it"},
+    {"listen-thanos", OPTION_LISTEN, FIELD(listen_thanos), .fallback = "off",
+     .help = "the address for Thanos Query, or off", .exact_variable = true},
+    {"thanos-database", OPTION_TEXT, FIELD(thanos_database), .fallback_help = "none",
+     .value_help = "NAME", .help = "the database of metrics that listen-thanos serves",
+     .exact_variable = true},
+    {"thanos-labels", OPTION_TEXT, FIELD(thanos_labels), .fallback_help = "none",
+     .value_help = "NAME=VALUE,...",
+     .help = "the external labels by which Thanos tells this cluster from others; give every node "
+             "the same list",
+     .exact_variable = true},
     {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
      .value_help = "DIR",
      .help = "turns on TLS for all ports, with ca.crt and node.crt and node.key (or tls.crt and "

@@ -43,6 +43,8 @@ struct http_language_options {
     struct bytes body;    /* the HTTP request body */
     bool body_is_form;    /* the body is a form, whose fields count as parameters too */
     const void *argument; /* passed to the language; borrowed until the call ends */
+    /* The content type of a response that the language streams. NULL: it streams none. */
+    const char *stream_type;
     /* Run the call with a backend but no SQL session. Like a write, it is then exempt from the
      * query limits, and is served even if queries over HTTP are off. */
     bool without_session;

@@ -5,6 +5,7 @@
 #include "node/sql/sql_http_response.h"
 #include "node/sql/sql_server.h"
 #include "rpc/http_pairs.h"
+#include "rpc/http_stream.h"
 #include "sql/session/sql_language.h"
 
 struct query {
@@ -39,6 +40,21 @@ struct http_refusal http_language_admit(struct service *s, struct http_request *
     return (struct http_refusal){0};
 }
 
+static void put_headers(struct http_request *r, const struct sql_language_call *call)
+{
+    if (call->warning != NULL) {
+        http_request_put_header(r, "X-Tidemark-Warning", call->warning);
+    }
+    http_request_put_header(r, "X-Content-Type-Options", "nosniff");
+}
+
+/* The call still runs, but it does not change its warning after the first piece. */
+static void begin_stream(void *query)
+{
+    const struct query *q = query;
+    put_headers(q->http, &q->call);
+}
+
 void http_language_answer(struct http_request *r, const struct sql_language_call *call)
 {
     if (call->failure.code != ERR_OK) {
@@ -49,13 +65,10 @@ void http_language_answer(struct http_request *r, const struct sql_language_call
     if (call->content_encoding != NULL) {
         http_request_put_header(r, "Content-Encoding", call->content_encoding);
     }
-    if (call->warning != NULL) {
-        http_request_put_header(r, "X-Tidemark-Warning", call->warning);
-    }
-    http_request_put_header(r, "X-Content-Type-Options", "nosniff");
+    put_headers(r, call);
     http_request_put_advice(r, status);
-    http_request_answer(r, status, call->body.size > 0 ? call->content_type : NULL,
-                        buf_bytes(&call->body));
+    bool has_type = call->body.size > 0 || call->send != NULL; /* a stream may be empty */
+    http_request_answer(r, status, has_type ? call->content_type : NULL, buf_bytes(&call->body));
 }
 
 static void finish(void *query)
@@ -146,6 +159,9 @@ void http_language_run(struct service *s, struct http_request *r,
     struct sql_task *task = sql_http_query_open_language(&(struct sql_http_language_options){
         .language = options->language,
         .call = &q->call,
+        .stream = options->stream_type != NULL
+                      ? http_stream_open_chunked(r, options->stream_type, begin_stream, q)
+                      : NULL,
         .without_session = options->without_session,
         .database = q->database,
         .actor = http_request_pass(r)->actor,

@@ -13,8 +13,10 @@ void http_remote_read(struct http_request *r, struct bytes body, void *context)
         http_request_refuse(r, HTTP_BAD_REQUEST, "the database in the path has an invalid escape");
         return;
     }
-    const struct http_language_options options = {
-        .language = &promql_remote_read, .database = database, .body = body};
+    const struct http_language_options options = {.language = &promql_remote_read,
+                                                  .database = database,
+                                                  .body = body,
+                                                  .stream_type = PROMQL_REMOTE_READ_STREAM_TYPE};
     http_language_run(context, r, &options);
     mem_free(database);
 }

@@ -15,7 +15,7 @@
 enum { INGEST_BODY_SIZE_MAX = SERVICE_BATCH_SIZE_MAX };
 enum { INGEST_PREVIEW_SIZE_MAX = LIMIT_MESSAGE_SIZE_MAX };
 
-struct http_stream;
+struct net_handoff;
 struct influxql_written;
 struct ingest_request;
 struct json_request;
@@ -137,7 +137,7 @@ void ingest_put_losses(struct call *c, const struct ingest_report *report);
 /* These two write the lines of the response to an upload (docs/reference/http-files.md). A progress
  * line is skipped while the client has not read the previous one. ingest_upload_answer() adds the
  * losses to 'notes' and ends the call. */
-void ingest_upload_progress(struct http_stream *stream, size_t size_read, uint64_t row_count);
+void ingest_upload_progress(struct net_handoff *stream, size_t size_read, uint64_t row_count);
 void ingest_upload_answer(struct call *c, const struct ingest_report *report, struct buf *notes,
                           uint64_t (*line_of)(uint64_t position));
 /* Returns "" for a missing parameter. */

@@ -68,13 +68,13 @@ static bool admit(struct service *s, struct http_request *http)
 
 /* --- the response to an upload --- */
 
-void ingest_upload_progress(struct http_stream *stream, size_t size_read, uint64_t row_count)
+void ingest_upload_progress(struct net_handoff *stream, size_t size_read, uint64_t row_count)
 {
-    if (http_stream_wait(stream, 0) == HTTP_STREAM_READY) {
+    if (net_handoff_wait(stream, 0) == NET_HANDOFF_READY) {
         struct buf line = {0};
         buf_printf(&line, "{\"bytes_read\":%zu,\"rows_read\":%" PRIu64 ",\"more\":true}\n",
                    size_read, row_count);
-        http_stream_write(stream, buf_bytes(&line));
+        net_handoff_write(stream, buf_bytes(&line));
         buf_deinit(&line);
     }
 }
@@ -117,7 +117,7 @@ void ingest_upload_answer(struct call *c, const struct ingest_report *report, st
 struct upload {
     struct csv_request request;
     struct io *io;
-    struct http_stream *stream;
+    struct net_handoff *stream;
     bool shows_progress;
     struct buf notes;
 };
@@ -128,7 +128,7 @@ static bool show_progress(const struct upload *u, size_t size_read, uint64_t row
     if (u->shows_progress) {
         ingest_upload_progress(u->stream, size_read, row_count);
     }
-    return http_stream_wait(u->stream, 0) != HTTP_STREAM_LOST;
+    return net_handoff_wait(u->stream, 0) != NET_HANDOFF_LOST;
 }
 
 static enum err_code add_rows(struct upload *u, struct csv_records *c, struct ingest_records *r,

@@ -25,7 +25,7 @@ struct json_call {
     struct json_records *records;
     struct json_points points;
     /* Set if the client wants a streamed response with progress lines. */
-    struct http_stream *stream;
+    struct net_handoff *stream;
 };
 
 static void release(void *state)

@@ -142,6 +142,9 @@ enum err_code service_open(const struct service_options *options, struct service
     if (code == ERR_OK) {
         code = service_sql_open(s, options, e);
     }
+    if (code == ERR_OK && options->thanos_address != NULL) {
+        code = service_thanos_open(s, options, e);
+    }
     if (code != ERR_OK) {
         service_close_server(s);
         service_close(s);
@@ -233,6 +236,14 @@ void service_tick(struct service *s)
     }
 }
 
+static void on_server_drained(void *service)
+{
+    struct service *s = service;
+    if (--s->draining_count == 0) {
+        s->drained(s->drained_context);
+    }
+}
+
 void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *context), void *context)
 {
     s->draining = true;
@@ -245,7 +256,13 @@ void service_drain(struct service *s, unsigned grace_ms, void (*done)(void *cont
     if (s->sql != NULL) {
         sql_server_drain(s->sql);
     }
-    grpc_server_drain(s->server, grace_ms, done, context);
+    s->drained = done;
+    s->drained_context = context;
+    s->draining_count = s->thanos.server != NULL ? 2 : 1;
+    grpc_server_drain(s->server, grace_ms, on_server_drained, s);
+    if (s->thanos.server != NULL) {
+        grpc_server_drain(s->thanos.server, grace_ms, on_server_drained, s);
+    }
 }
 
 bool service_has_calls(const struct service *s)
@@ -273,6 +290,8 @@ void service_close_server(struct service *s)
         scan_runner_close(&s->scans);
         grpc_server_close(s->server);
         s->server = NULL;
+        grpc_server_close(s->thanos.server);
+        s->thanos.server = NULL;
         http_server_close(s->http);
         s->http = NULL;
         end_pauses(s, UINT64_MAX);
@@ -296,6 +315,8 @@ void service_close(struct service *s)
     series_notes_deinit(&s->intake.notes);
     mem_free(s->methods);
     mem_free(s->routes);
+    mem_free(s->thanos.routes);
+    buf_deinit(&s->thanos.labels);
     write_account_flush_log(s->account);
     write_account_close(s->account);
     mem_free(s);

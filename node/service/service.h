@@ -60,6 +60,10 @@ struct service_options {
     uint64_t alert_speed;              /* --test-alert-speed; 0: 1 */
     size_t core_count;                 /* CPU cores that the process may use; 0: unknown */
 
+    const char *thanos_address;  /* NULL: no port for Thanos */
+    const char *thanos_database; /* borrowed */
+    const char *thanos_labels;   /* as --thanos-labels has them */
+
     /* S3 access for EXPORT and IMPORT; borrowed; may be NULL. */
     const struct object_stores *buckets;
     const struct sql_backups *backups; /* borrowed; NULL: RESTORE reads no backups */

@@ -17,6 +17,7 @@
  *   service_stats.c        statistics of the logs and the process
  *   service_metrics.c      GET /metrics
  *   service_sql.c          starting the SQL server (node/sql/)
+ *   service_thanos.c       the port for Thanos Query
  *   access/                logins, rights and users */
 #ifndef TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
 #define TIDEMARK_NODE_SERVICE_SERVICE_INTERNAL_H
@@ -85,6 +86,14 @@ struct service_pause {
     void (*done)(struct call *c);
 };
 
+struct service_thanos {
+    struct grpc_server *server; /* NULL: off or closed */
+    struct uv_loop_s *loop;
+    struct thanos_route *routes;
+    const char *database;
+    struct buf labels; /* the external labels; constant, so any thread may read them */
+};
+
 struct service {
     const struct log *log;
     struct io *io;
@@ -100,6 +109,7 @@ struct service {
     struct service_route *methods;
     struct http_server *http; /* NULL: off */
     struct http_route *routes;
+    struct service_thanos thanos;
     struct sql_server *sql;         /* NULL: closed */
     const char *http_query_refusal; /* why queries over HTTP are disabled; NULL: they are allowed */
     char sql_address[SERVICE_ADDRESS_SIZE]; /* as clients reach it; "": there is no port */
@@ -128,6 +138,9 @@ struct service {
     uint64_t start_count;
     uint64_t start; /* a random id of this process run; never 0 */
     bool draining;
+    unsigned draining_count; /* gRPC servers that have not drained yet */
+    void (*drained)(void *context);
+    void *drained_context;
 };
 
 /* A job that collects log, process and disk statistics on the log lane. The caller embeds it as the
@@ -261,6 +274,8 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
 struct sql_endpoint service_sql_client(const char *peer);
 struct sql_endpoint service_http_client(const struct http_request *r);
 
+enum err_code service_thanos_open(struct service *s, const struct service_options *options,
+                                  struct err *e);
 enum err_code service_http_open(struct service *s, const struct service_options *options,
                                 struct err *e);
 /* An HTTP handler that needs the member must call this first. False: an error response was already

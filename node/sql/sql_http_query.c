@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "node/sql/sql_http_request.h"
 #include "node/sql/sql_http_response.h"
-#include "rpc/http_stream.h"
+#include "rpc/net_handoff.h"
 #include "sql/session/sql_language.h"
 #include "sql/session/sql_single_statement.h"
 
@@ -36,20 +36,25 @@ static void finish(struct sql_task *task)
     mem_free(q);
 }
 
-static bool send_piece(void *query, struct bytes line)
+static bool await_and_send(struct sql_task *task, struct net_handoff *stream, struct bytes piece)
 {
     enum { PATIENCE_MS = 100 };
+    enum net_handoff_state state = NET_HANDOFF_BUSY;
+    task->awaits_client = true;
+    while (state == NET_HANDOFF_BUSY && sql_task_interruption(task) == NULL) {
+        state = net_handoff_wait(stream, PATIENCE_MS);
+    }
+    task->awaits_client = false;
+    if (state == NET_HANDOFF_READY) {
+        net_handoff_write(stream, piece);
+    }
+    return state == NET_HANDOFF_READY;
+}
+
+static bool send_piece(void *query, struct bytes line)
+{
     struct sql_http_query *q = query;
-    enum http_stream_state state = HTTP_STREAM_BUSY;
-    q->task.awaits_client = true;
-    while (state == HTTP_STREAM_BUSY && sql_task_interruption(&q->task) == NULL) {
-        state = http_stream_wait(q->options.stream, PATIENCE_MS);
-    }
-    q->task.awaits_client = false;
-    if (state == HTTP_STREAM_READY) {
-        http_stream_write(q->options.stream, line);
-    }
-    return state == HTTP_STREAM_READY;
+    return await_and_send(&q->task, q->options.stream, line);
 }
 
 static struct sql_session *open_session(struct sql_http_query *q, struct sql_http_request *request,
@@ -171,6 +176,12 @@ static void ignore_parameter(void *query, const char *name, const char *value)
     (void)value;
 }
 
+static bool send_language_piece(void *query, struct bytes piece)
+{
+    struct language_query *q = query;
+    return await_and_send(&q->task, q->options.stream, piece);
+}
+
 static void run_language(struct sql_task *task)
 {
     struct language_query *q = (struct language_query *)task;
@@ -182,6 +193,8 @@ static void run_language(struct sql_task *task)
                                       .report = note_report,
                                       .parameter = ignore_parameter};
     call->backend = &task->backend;
+    call->send = q->options.stream != NULL ? send_language_piece : NULL;
+    call->sender = q;
     if (!q->options.without_session) {
         call->session = sql_task_open_session(task, &client, parameters, SQL_COUNT(parameters));
     }

@@ -7,7 +7,7 @@
 #include "node/sql/sql_task.h"
 #include "rpc/http_status.h"
 
-struct http_stream;
+struct net_handoff;
 
 struct sql_http_query_options {
     struct bytes body; /* borrowed until done() */
@@ -15,7 +15,7 @@ struct sql_http_query_options {
     struct sql_endpoint client;
     /* If not NULL, all result rows are streamed here. The request must then be a single statement
      * without side effects. */
-    struct http_stream *stream;
+    struct net_handoff *stream;
     /* Called once, on the loop. The query and 'response' are freed when it returns. */
     void (*done)(void *owner, enum http_status status, struct bytes response);
     void *owner;
@@ -31,8 +31,9 @@ struct sql_language_call;
 struct sql_http_language_options {
     const struct sql_language *language;
     struct sql_language_call *call;
-    bool without_session; /* the call gets the backend but no SQL session */
-    const char *database; /* "": the default database */
+    struct net_handoff *stream; /* for sql_language_stream(); may be NULL */
+    bool without_session;       /* the call gets the backend but no SQL session */
+    const char *database;       /* "": the default database */
     struct actor actor;
     struct sql_endpoint client;
     void (*done)(void *owner); /* called once, on the loop, when the call has its response */

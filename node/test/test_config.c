@@ -119,6 +119,9 @@ static const struct sample samples[] = {
     {"listen-http", {"h:1", "off", "j:3"}, false},
     {"http-hosts", {"h", "h,i.example", "j"}, false},
     {"listen-sql", {"h:1", "off", "j:3"}, false},
+    {"listen-thanos", {"h:1", "off", "j:3"}, false},
+    {"thanos-database", {"a", "b", "c"}, false},
+    {"thanos-labels", {"a=1", "b=2,a=1", "c=3"}, false},
     {"wal-segment-size", {"4MiB", "8MiB", "32MiB"}, false},
     {"wal-level", {"off", "sync", "byrl"}, false},
     {"recovery-mode",
@@ -181,6 +184,9 @@ static void check_sources(const struct sample *s, unsigned given)
     if (strcmp(s->name, "notify-health") == 0) {
         arg(f, "--webhook=a=http://h");
         arg(f, "--webhook=b=http://h");
+    }
+    if (strcmp(s->name, "listen-thanos") == 0) {
+        arg(f, "--thanos-database=d");
     }
     if (strcmp(s->name, "peers") == 0) {
         arg(f, "--advertise-peer=h:1");
@@ -655,6 +661,9 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-http = 127.0.0.1:8080      # default\n"
                "http-hosts =                      # default (none)\n"
                "listen-sql = 127.0.0.1:26257      # default\n"
+               "listen-thanos = off               # default\n"
+               "thanos-database =                 # default (none)\n"
+               "thanos-labels =                   # default (none)\n"
                "certs-dir =                       # default (none: no TLS)\n"
                "server-certs-dir =                # default (none)\n"
                "tls-mode = require                # default\n"

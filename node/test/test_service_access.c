@@ -17,6 +17,8 @@ static struct service *open_service(struct loop *loop)
         .io = io_posix(),
         .address = "127.0.0.1:0",
         .http_address = "127.0.0.1:0",
+        .thanos_address = "127.0.0.1:0",
+        .thanos_labels = "",
         .name = "n1",
         .client_address = "127.0.0.1:1",
     };
@@ -45,6 +47,10 @@ TEST(service_access, every_method_has_a_row_and_every_row_is_used)
     const struct grpc_method *m = NULL;
     for (size_t i = 0; (m = grpc_server_method(s->server, i)) != NULL; i++, served++) {
         EXPECT_STR(path_of_rule(m->path), m->path);
+    }
+    for (size_t i = 0; (m = grpc_server_method(s->thanos.server, i)) != NULL; i++, served++) {
+        const struct request_rule *rule = request_rule_find(m->path);
+        EXPECT(rule != NULL && rule->by_certificate);
     }
     size_t count = 0;
     (void)request_rules(&count);

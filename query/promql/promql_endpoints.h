@@ -50,6 +50,19 @@ void promql_serve_tsdb_status(struct promql_exchange *x);
 /* Parses the match[] parameters. Returns one list of matchers for each. */
 struct sql_list promql_read_selectors(struct promql_exchange *x, bool is_required);
 
+enum promql_listed { PROMQL_LABEL_SETS, PROMQL_NAMES, PROMQL_VALUES };
+
+struct promql_listing {
+    enum promql_listed listed;
+    struct bytes name; /* the label whose values are listed */
+    struct promql_period period;
+    size_t limit;              /* the search stops when it has more items */
+    struct sql_list selectors; /* a list of matchers each */
+};
+
+/* Returns the items, sorted, as the keys of struct promql_entry. Adds its warnings to x->notes. */
+struct sql_list promql_list(struct promql_exchange *x, const struct promql_listing *listing);
+
 struct promql_deletes {
     struct sql_arena *arena; /* holds the statements; it outlives the statement that plans them */
     struct sql_list statements; /* texts of SQL */

@@ -10,11 +10,10 @@
 #include "tsdb/metrics/series_probe.h"
 
 enum { PENDING_MIN = 16, PENDING_MAX = 4096, PROBE_WORK = 16 * SQL_WORK_STEP };
-enum listed { LABEL_SETS, NAMES, VALUES };
 
 struct lister {
     struct promql_exchange *exchange;
-    enum listed listed;
+    enum promql_listed listed;
     struct bytes name; /* the label whose values are listed */
     struct promql_period period;
     struct promql_history history;
@@ -33,16 +32,17 @@ static bool find_news(struct lister *l, struct bytes labels, bool adds)
     struct metric_label label = {0};
     struct bytes rest = labels;
     while (promql_labels_next(&rest, &label)) {
-        if (l->listed == VALUES && !bytes_equal(label.name, l->name)) {
+        if (l->listed == PROMQL_VALUES && !bytes_equal(label.name, l->name)) {
             continue;
         }
-        const struct bytes items[] = {[LABEL_SETS] = labels, [NAMES] = label.name, label.value};
+        const struct bytes items[] = {
+            [PROMQL_LABEL_SETS] = labels, [PROMQL_NAMES] = label.name, label.value};
         if (adds) {
             promql_map_put(&l->items, items[l->listed])->value = l;
         } else if (promql_map_get(&l->items, items[l->listed]) == NULL) {
             return true;
         }
-        rest.size = l->listed == NAMES ? rest.size : 0;
+        rest.size = l->listed == PROMQL_NAMES ? rest.size : 0;
     }
     return false;
 }
@@ -156,47 +156,59 @@ static void sort_entries(struct sql_list entries, int (*compare)(const void *a, 
     }
 }
 
-static void serve_list(struct promql_exchange *x, enum listed listed, struct bytes name)
+struct sql_list promql_list(struct promql_exchange *x, const struct promql_listing *listing)
 {
     struct sql_context *c = x->arena->context;
+    enum promql_listed listed = listing->listed;
+    struct sql_list selectors = listing->selectors;
     struct lister l = {x,
                        listed,
-                       name,
+                       listing->name,
+                       listing->period,
+                       .limit = listing->limit,
                        .items = {.arena = x->arena},
                        .scratch = {.context = c},
                        .pending_max = PENDING_MIN};
-    l.period.from_ms = promql_time_parameter(x, "start", -PROMQL_LIMIT_TIME_MS);
-    l.period.to_ms = promql_time_parameter(x, "end", PROMQL_LIMIT_TIME_MS);
-    l.limit = promql_limit_parameter(x, "limit");
-    if (listed == LABEL_SETS && l.limit >= PENDING_MAX) {
+    if (listed == PROMQL_LABEL_SETS && l.limit >= PENDING_MAX) {
         /* Every series is a separate item and must be read, so use the largest batch. */
         l.pending_max = PENDING_MAX;
     }
-    struct sql_list selectors = promql_read_selectors(x, listed == LABEL_SETS);
-    x->parameter = NULL;
     l.history = (struct promql_history){x->arena, promql_find_views(x->arena, l.period), l.period,
                                         .summary = PROMQL_NUMBER_OF, .only_presence = true};
     sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);
-    const struct promql_items items = {listed == NAMES, name, lacks};
+    const struct promql_items items = {listed == PROMQL_NAMES, l.name, lacks};
     struct sql_undo undo = {.release = close_probes, .object = &l};
     sql_undo_push(&undo);
     for (uint32_t i = 0; i < selectors.count && l.period.from_ms <= l.period.to_ms; i++) {
         const struct sql_list *matchers = selectors.items[i];
         promql_search(&(struct promql_search){c, *matchers, l.period, consider, &l,
-                                              listed == LABEL_SETS ? NULL : &items});
+                                              listed == PROMQL_LABEL_SETS ? NULL : &items});
     }
     sql_undo_pop(&undo);
     close_probes(&l);
     read_pending(&l);
     sql_arena_deinit(&l.scratch);
-    sort_entries(l.items.entries, listed == LABEL_SETS ? compare_label_sets : compare_texts);
-    promql_truncate(x, &l.items.entries, l.limit);
+    sort_entries(l.items.entries, listed == PROMQL_LABEL_SETS ? compare_label_sets : compare_texts);
+    return l.items.entries;
+}
+
+static void serve_list(struct promql_exchange *x, enum promql_listed listed, struct bytes name)
+{
+    struct promql_listing listing = {.listed = listed, .name = name};
+    listing.period.from_ms = promql_time_parameter(x, "start", -PROMQL_LIMIT_TIME_MS);
+    listing.period.to_ms = promql_time_parameter(x, "end", PROMQL_LIMIT_TIME_MS);
+    listing.limit = promql_limit_parameter(x, "limit");
+    listing.selectors = promql_read_selectors(x, listed == PROMQL_LABEL_SETS);
+    x->parameter = NULL;
+    struct sql_list items = promql_list(x, &listing);
+    promql_truncate(x, &items, listing.limit);
     json_begin_array(&x->json);
-    for (uint32_t i = 0; i < l.items.entries.count; i++) {
-        if (listed == LABEL_SETS) {
-            promql_json_labels(&x->json, promql_map_at(&l.items, i)->key);
+    for (uint32_t i = 0; i < items.count; i++) {
+        const struct promql_entry *item = items.items[i];
+        if (listed == PROMQL_LABEL_SETS) {
+            promql_json_labels(&x->json, item->key);
         } else {
-            json_text(&x->json, promql_map_at(&l.items, i)->key);
+            json_text(&x->json, item->key);
         }
     }
     json_end(&x->json);
@@ -204,12 +216,12 @@ static void serve_list(struct promql_exchange *x, enum listed listed, struct byt
 
 void promql_serve_series(struct promql_exchange *x)
 {
-    serve_list(x, LABEL_SETS, (struct bytes){0});
+    serve_list(x, PROMQL_LABEL_SETS, (struct bytes){0});
 }
 
 void promql_serve_labels(struct promql_exchange *x)
 {
-    serve_list(x, NAMES, (struct bytes){0});
+    serve_list(x, PROMQL_NAMES, (struct bytes){0});
 }
 
 /* Decodes Prometheus's name escaping. After the prefix U__, __ is an underscore and _2e_ is the
@@ -245,7 +257,7 @@ void promql_serve_label_values(struct promql_exchange *x)
 {
     const char *first = strchr(x->path, '/') + 1;
     struct bytes name = bytes_of(first, strlen(first) - strlen("/values"));
-    serve_list(x, VALUES, unescape_name(x->arena, name));
+    serve_list(x, PROMQL_VALUES, unescape_name(x->arena, name));
 }
 
 /* --- metadata --- */

@@ -6,19 +6,24 @@
 #include "ingest/metrics/metric_options.h"
 #include "ingest/prometheus/remote_read.h"
 #include "promql/stored/promql_history.h"
+#include "promql/values/promql_chunks.h"
 #include "proto/ingest/body_encoding.h"
 #include "proto/wire.h"
 #include "sql/session/sql_session.h"
 
 enum { BAD_REQUEST = 400, CONTENT_TOO_LARGE = 413 };
 enum { RESPONSE_SIZE_MAX = 1024 * 1024 * 1024, SAMPLES_PER_CHECK = 4096 };
+/* Prometheus refuses a frame above 50 MB, and does not join the frames of one series. */
+enum { FRAME_SIZE = 32 * 1024 * 1024 };
 
 struct exchange {
+    struct sql_language_call *call;
     struct bytes request;
     struct buf *response;
     struct metric_options options;
     struct sql_execution *execution;
-    bool reaches_history;
+    struct buf frame;
+    uint64_t query_index;
 };
 
 static void check_size(const struct exchange *x)
@@ -35,10 +40,7 @@ static void put_series(void *self, const struct promql_series *s)
 {
     struct exchange *x = self;
     size_t mark = wire_begin(x->response, REMOTE_READ_SERIES);
-    struct bytes rest = s->labels;
-    for (struct metric_label label; promql_labels_next(&rest, &label);) {
-        remote_read_put_label(x->response, label);
-    }
+    promql_put_labels(x->response, s->labels);
     for (size_t i = 0; i < s->count; i++) {
         if (i % SAMPLES_PER_CHECK == 0) {
             check_size(x);
@@ -50,10 +52,20 @@ static void put_series(void *self, const struct promql_series *s)
     x->execution->row_count += s->count;
 }
 
-static int64_t within_limit(int64_t ms)
+static void stream_series(void *self, const struct promql_series *s)
 {
-    ms = ms < PROMQL_LIMIT_TIME_MS ? ms : PROMQL_LIMIT_TIME_MS;
-    return ms > -PROMQL_LIMIT_TIME_MS ? ms : -PROMQL_LIMIT_TIME_MS;
+    struct exchange *x = self;
+    for (struct promql_series rest = *s; rest.count > 0;) {
+        buf_reset(&x->frame);
+        size_t mark = wire_begin(&x->frame, REMOTE_READ_SERIES);
+        promql_put_chunks(x->execution->context, &x->frame, &rest, PROMQL_CHUNK_OF_PROMETHEUS,
+                          FRAME_SIZE);
+        wire_end(&x->frame, mark);
+        wire_put_uint(&x->frame, REMOTE_READ_QUERY_INDEX, x->query_index);
+        remote_read_put_frame(x->response, buf_bytes(&x->frame));
+        sql_language_stream(x->call, x->execution);
+    }
+    x->execution->row_count += s->count;
 }
 
 /* Selects the series of one query. Prometheus adds a matcher for each external label. The replica
@@ -95,30 +107,62 @@ static struct sql_list select_series(const struct exchange *x, struct remote_que
     return kept;
 }
 
-static void run(struct sql_execution *execution, void *argument)
+static struct promql_period period_of(const struct remote_query *q)
+{
+    return (struct promql_period){promql_within_limit(q->from_ms), promql_within_limit(q->to_ms)};
+}
+
+static void warn_of_history(const struct exchange *x, struct promql_period period)
+{
+    struct sql_context *c = x->execution->context;
+    for (enum promql_table table = 0; table < PROMQL_TABLE_COUNT; table++) {
+        const struct table *t = promql_find_samples(c, table);
+        if (t != NULL && promql_has_frozen(c, t, period)) {
+            x->call->warning = "the period has expired samples, whose history remote read does not "
+                               "return; query it with PromQL";
+        }
+    }
+}
+
+static void run_samples(struct sql_execution *execution, void *argument)
 {
     struct exchange *x = argument;
-    struct sql_arena *a = execution->arena;
     struct cursor request = cursor_of(x->request);
     x->execution = execution;
     for (struct remote_query q; remote_read_next_query(&request, &q);) {
-        struct promql_reading reading = {.context = a->context,
-                                         .period = {within_limit(q.from_ms), within_limit(q.to_ms)},
-                                         .take = put_series,
-                                         .self = x};
+        struct promql_reading reading = {
+            .context = execution->context, .period = period_of(&q), .take = put_series, .self = x};
         size_t mark = wire_begin(x->response, REMOTE_READ_RESULT);
         reading.stored = select_series(x, &q, reading.period);
-        if (q.from_ms <= q.to_ms) {
+        if (reading.stored.count > 0) {
             promql_read(&reading);
-        }
-        for (enum promql_table table = 0; reading.stored.count > 0 && table < PROMQL_TABLE_COUNT;
-             table++) {
-            const struct table *t = promql_find_samples(a->context, table);
-            x->reaches_history |= t != NULL && promql_has_frozen(a->context, t, reading.period);
+            warn_of_history(x, reading.period);
         }
         wire_end(x->response, mark);
         check_size(x);
     }
+}
+
+static void run_chunks(struct sql_execution *execution, void *argument)
+{
+    struct exchange *x = argument;
+    struct cursor request = cursor_of(x->request);
+    x->execution = execution;
+    /* The warning is a header, so it must be known before the first frame. */
+    for (struct remote_query q; remote_read_next_query(&request, &q);) {
+        warn_of_history(x, period_of(&q));
+    }
+    request = cursor_of(x->request);
+    for (struct remote_query q; remote_read_next_query(&request, &q); x->query_index++) {
+        struct promql_reading reading = {.context = execution->context,
+                                         .period = period_of(&q),
+                                         .take = stream_series,
+                                         .self = x};
+        reading.stored = select_series(x, &q, reading.period);
+        promql_stored_sort(reading.stored);
+        promql_read(&reading);
+    }
+    buf_deinit(&x->frame);
 }
 
 static void refuse(struct sql_language_call *call, const char *state, const char *message)
@@ -136,14 +180,20 @@ static struct bytes parameter_of(const struct sql_language_call *call, const cha
 
 static void answer(struct sql_language_call *call, struct bytes request)
 {
-    struct exchange x = {.request = request, .response = &call->body};
+    struct exchange x = {.call = call, .request = request, .response = &call->body};
     x.options.cluster_label = parameter_of(call, METRIC_CLUSTER_PARAMETER);
     x.options.replica_label = parameter_of(call, METRIC_REPLICA_PARAMETER);
-    const struct sql_language_work work = {bytes_str("remote read"), true, run, &x};
+    bool streams = remote_read_prefers_chunks(request);
+    const struct sql_language_work work = {bytes_str("remote read"), true,
+                                           streams ? run_chunks : run_samples, &x};
     struct sql_error error;
     if (!sql_language_run(call, &work, &error)) {
         call->status = call->status_of(error.state);
         refuse(call, error.state, error.message);
+        return;
+    }
+    if (streams) {
+        call->content_type = PROMQL_REMOTE_READ_STREAM_TYPE;
         return;
     }
     struct buf block = {0};
@@ -152,10 +202,6 @@ static void answer(struct sql_language_call *call, struct bytes request)
     call->body = block;
     call->content_type = "application/x-protobuf";
     call->content_encoding = "snappy";
-    if (x.reaches_history) {
-        call->warning = "the period has expired samples, whose history remote read does not "
-                        "return; query it with PromQL";
-    }
 }
 
 static void respond(struct sql_language_call *call)

@@ -5,7 +5,7 @@
 
 #define HEAD "HTTP/1.1 200 OK\r\nContent-Type: text/x\r\nConnection: close\r\n\r\n"
 
-static struct http_stream *open_stream(struct http_fixture *f)
+static struct net_handoff *open_stream(struct http_fixture *f)
 {
     http_client_send(f->client, bytes_str("POST /later HTTP/1.1\r\nHost: a\r\n\r\n"));
     WAIT_FOR(&f->loop, f->held_count == 1);
@@ -28,12 +28,12 @@ static void answer(struct http_fixture *f)
 TEST(http_stream, the_answer_follows_the_pieces_and_ends_the_connection)
 {
     struct http_fixture *f = http_fixture_with((struct http_server_options){0});
-    struct http_stream *s = open_stream(f);
-    http_stream_write(s, bytes_str("one,"));
-    EXPECT_INT(http_stream_wait(s, 0), HTTP_STREAM_BUSY);
+    struct net_handoff *s = open_stream(f);
+    net_handoff_write(s, bytes_str("one,"));
+    EXPECT_INT(net_handoff_wait(s, 0), NET_HANDOFF_BUSY);
     WAIT_FOR(&f->loop, strstr(got(f), "one,") != NULL);
-    EXPECT_INT(http_stream_wait(s, 0), HTTP_STREAM_READY);
-    http_stream_write(s, bytes_str("two,"));
+    EXPECT_INT(net_handoff_wait(s, 0), NET_HANDOFF_READY);
+    net_handoff_write(s, bytes_str("two,"));
     answer(f);
     WAIT_FOR(&f->loop, f->client->ended);
     EXPECT_STR(got(f), HEAD "one,two,end");
@@ -54,18 +54,41 @@ TEST(http_stream, a_client_that_reads_nothing_holds_the_writer_back_and_is_given
 {
     enum { PIECE_SIZE = 1024 * 1024, PIECES_MAX = 64 };
     struct http_fixture *f = http_fixture_with((struct http_server_options){.transfer_ms = 200});
-    struct http_stream *s = open_stream(f);
+    struct net_handoff *s = open_stream(f);
     uint8_t *piece = mem_zalloc(PIECE_SIZE);
     net_conn_pause(&f->client->conn, true);
     size_t count = 0;
-    for (; count < PIECES_MAX && http_stream_wait(s, 0) == HTTP_STREAM_READY; count++) {
-        http_stream_write(s, bytes_of(piece, PIECE_SIZE));
-        WAIT_FOR(&f->loop, http_stream_wait(s, 0) != HTTP_STREAM_BUSY);
+    for (; count < PIECES_MAX && net_handoff_wait(s, 0) == NET_HANDOFF_READY; count++) {
+        net_handoff_write(s, bytes_of(piece, PIECE_SIZE));
+        WAIT_FOR(&f->loop, net_handoff_wait(s, 0) != NET_HANDOFF_BUSY);
     }
     EXPECT(count < PIECES_MAX);
-    EXPECT_INT(http_stream_wait(s, 0), HTTP_STREAM_LOST);
+    EXPECT_INT(net_handoff_wait(s, 0), NET_HANDOFF_LOST);
     EXPECT_UINT(f->cancelled, 1);
     answer(f);
     mem_free(piece);
     http_fixture_close(f);
+}
+
+static void expect_chunked(const char *request, enum http_status status, const char *body)
+{
+    struct http_fixture *f = http_fixture_with((struct http_server_options){0});
+    http_client_send(f->client, bytes_str(request));
+    WAIT_FOR(&f->loop, f->held_count == 1);
+    net_handoff_write(http_stream_open_chunked(f->held[0], "text/x", NULL, NULL),
+                      bytes_str("one,"));
+    http_request_answer(f->held[--f->held_count], status, "text/x", bytes_str("end"));
+    WAIT_FOR(&f->loop, f->client->ended);
+    const char *end_of_head = strstr(got(f), "\r\n\r\n");
+    REQUIRE(end_of_head != NULL);
+    EXPECT_STR(end_of_head + 4, body);
+    http_fixture_close(f);
+}
+
+TEST(http_stream, only_a_success_completes_a_chunked_response)
+{
+    const char *request = "POST /later HTTP/1.1\r\nHost: a\r\n\r\n";
+    expect_chunked(request, HTTP_OK, "4\r\none,\r\n3\r\nend\r\n0\r\n\r\n");
+    expect_chunked(request, HTTP_UNAVAILABLE, "4\r\none,\r\n");
+    expect_chunked("POST /later HTTP/1.0\r\n\r\n", HTTP_OK, "one,end");
 }

@@ -72,6 +72,9 @@ static void review_running(struct service *s)
     if (s->server != NULL) {
         grpc_server_review(s->server);
     }
+    if (s->thanos.server != NULL) {
+        grpc_server_review(s->thanos.server);
+    }
     if (s->http != NULL) {
         http_server_review(s->http);
     }

@@ -105,10 +105,12 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
         r->pass->probe = rule->identifies;
         verdict = rule->identifies ? GUARD_ADMIT : GUARD_UNAVAILABLE;
     } else if (a != NULL) {
-        verdict = login_checker_ask(s->access.checker, a, r, why);
+        verdict = rule->by_certificate ? login_checker_certify(s->access.checker, a, r, why)
+                                       : login_checker_ask(s->access.checker, a, r, why);
         verdict = verdict == GUARD_ADMIT ? check_login(s, a, r->pass->actor, why) : verdict;
     } else {
-        r->pass->unchecked = r->authorization != NULL || r->password != NULL;
+        r->pass->unchecked =
+            r->authorization != NULL || r->password != NULL || r->certified_name != NULL;
     }
     access_unref(a);
     return verdict;

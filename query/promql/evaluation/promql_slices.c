@@ -180,7 +180,8 @@ void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups)
         return;
     }
     struct promql_period period = promql_period_of(t, selector);
-    t->evaluator->stored = promql_select(t->arena, selector->matchers, period);
+    t->evaluator->stored = promql_select_with(t->arena, selector->matchers, period,
+                                              t->evaluator->request->external_labels);
     t->evaluator->views = promql_find_views(t->arena, period);
     t->evaluator->selected = selector;
     size_t count = count_slices(t, t->evaluator->stored, period);

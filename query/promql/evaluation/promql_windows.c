@@ -68,9 +68,7 @@ static void warn_of_resolution(const struct slider *s, const char *name)
             is_estimated |= source->is_estimated && !s->has_seen_only_ends;
         }
         if (source->is_incomplete) {
-            promql_note(
-                s->task, PROMQL_WARNING, s->node,
-                "expired samples are missing: some buckets were stored without last(value, time)");
+            promql_note(s->task, PROMQL_WARNING, s->node, PROMQL_LACKS_LAST);
         }
     }
     if (is_estimated) {
@@ -90,9 +88,7 @@ static void warn_of_history(const struct slider *s)
     const char *name = t->node->function != NULL ? t->node->function->name : "a range selector";
     warn_of_resolution(s, name);
     if (s->has_seen_histograms && s->history.views.lacks_histograms) {
-        promql_note(t, PROMQL_WARNING, s->node,
-                    "native histograms may be missing for expired times, because the table "
-                    "\"histograms\" has no KEEP");
+        promql_note(t, PROMQL_WARNING, s->node, PROMQL_LACKS_HISTOGRAMS);
     }
     if (s->has_seen_only_ends) {
         promql_note(t, PROMQL_WARNING, s->node,
@@ -198,8 +194,10 @@ static void read_samples(struct slider *s)
     period = begin_history(s, period);
     promql_read(&(struct promql_reading){
         .context = t->arena->context,
-        .stored = t->evaluator->selected == n ? t->evaluator->stored
-                                              : promql_select(t->arena, n->matchers, period),
+        .stored = t->evaluator->selected == n
+                      ? t->evaluator->stored
+                      : promql_select_with(t->arena, n->matchers, period,
+                                           t->evaluator->request->external_labels),
         .period = period,
         .only_newest = n->type == PROMQL_VECTOR && is_plain(n) &&
                        (t->grid.count == 1 || n->has_at) && s->history.views.width_ms == 0,

@@ -126,6 +126,13 @@ struct promql_series promql_spans_expand(struct sql_arena *a, const struct promq
 
 /* --- promql_history.c --- */
 
+/* The warnings for promql_source.is_incomplete and promql_views.lacks_histograms. */
+#define PROMQL_LACKS_LAST                                                                          \
+    "expired samples are missing: some buckets were stored without last(value, time)"
+#define PROMQL_LACKS_HISTOGRAMS                                                                    \
+    "native histograms may be missing for expired times, because the table \"histograms\" has no " \
+    "KEEP"
+
 struct promql_source {
     const struct promql_view *view;
     struct promql_bucket_reader *reader;

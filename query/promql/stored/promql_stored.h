@@ -32,6 +32,13 @@ struct promql_period {
     int64_t to_ms;
 };
 
+/* Clamps a client's time to the range of PromQL. */
+static inline int64_t promql_within_limit(int64_t ms)
+{
+    ms = ms < PROMQL_LIMIT_TIME_MS ? ms : PROMQL_LIMIT_TIME_MS;
+    return ms > -PROMQL_LIMIT_TIME_MS ? ms : -PROMQL_LIMIT_TIME_MS;
+}
+
 /* --- promql_search.c --- */
 
 /* Describes a search that only lists label names, or the values of one label. */
@@ -62,6 +69,17 @@ void promql_search_in_passing(const struct promql_search *search);
  * item, linked by 'twin'. */
 struct sql_list promql_select(struct sql_arena *a, struct sql_list matchers,
                               struct promql_period period);
+
+/* --- promql_external.c: the series as a client of several clusters sees them --- */
+
+/* Tests the matchers of external labels, and removes them. Returns false if one does not match. */
+bool promql_match_external(struct sql_arena *a, struct sql_list *matchers, struct bytes external);
+/* Like promql_select(), as if each series had the label set 'external' too. Fails if a series has
+ * another value for one of those labels. */
+struct sql_list promql_select_with(struct sql_arena *a, struct sql_list matchers,
+                                   struct promql_period period, struct bytes external);
+/* Sorts struct promql_stored by labels, so that the client can merge several streams. */
+void promql_stored_sort(struct sql_list stored);
 
 /* --- promql_reader.c --- */
 

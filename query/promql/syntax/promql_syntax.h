@@ -26,8 +26,9 @@ struct promql_request {
     struct bytes text;
     int64_t start_ms;
     int64_t end_ms;
-    int64_t step_ms;     /* 0: an instant query, whose start is its end */
-    int64_t lookback_ms; /* how old the sample of an instant selector may be */
+    int64_t step_ms;              /* 0: an instant query, whose start is its end */
+    int64_t lookback_ms;          /* how old the sample of an instant selector may be */
+    struct bytes external_labels; /* a label set that every stored series gets */
 };
 
 /* The values are the letters used in promql_function.signature. */

@@ -1,27 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any text as an instant query and as a range query. Each gets a response, and keeps no memory. */
 
-#include "base/check.h"
-#include "testkit/test.h"
-
-/* The fixture runs without CUnit here. */
-#undef EXPECT
-#undef EXPECT_OK
-#undef REQUIRE_OK
-#undef EXPECT_UINT
-#undef REQUIRE
-#define EXPECT(fact) must(fact)
-#define EXPECT_OK(call) must((call) == ERR_OK)
-#define REQUIRE_OK(call) must((call) == ERR_OK)
-#define EXPECT_UINT(value, want) must((value) == (want))
-#define REQUIRE(fact) must(fact)
-
-static void must(bool fact)
-{
-    CHECK(fact);
-}
-
-#include "promql/test/promql_fixture.h"
+#include "promql/test/fuzz_fixture.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -36,14 +16,8 @@ static void check_response(const struct promql_fixture *f, const char *body)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    /* No query changes the tables, so all inputs share them. */
     static struct promql_fixture f;
-    if (f.client == NULL) {
-        promql_fixture_open(&f);
-        atomic_store(&f.session.node.pool.limit, 4 * LIMIT_MIB);
-        f.session.node.tick_ms = 1; /* each look at the clock takes a millisecond */
-        must(sql_session_query(f.client->session, bytes_str("SET statement_timeout = 200")));
-    }
+    promql_fixture_open_once(&f);
     size_t used = atomic_load(&f.session.node.pool.used);
     struct buf copy = {0};
     buf_put(&copy, data, size);

@@ -7,6 +7,8 @@
 #include "sql/session/sql_single_statement.h"
 #include "tsdb/apply/write_losses.h"
 
+enum { PIECE_SIZE = 128 * 1024 };
+
 /* Takes the place of the syntax tree in the statement that sql_language_run() builds. */
 struct job {
     const struct sql_language_work *work;
@@ -45,7 +47,7 @@ static void run_work(struct sql_execution *x)
         return;
     }
     if (sql_guard_run(x->context, run_guarded, x) && !sql_failed(x->context)) {
-        /* A revoked right can still fail the request, because nothing has been sent yet. */
+        /* A revoked right can still fail the request, because its status has not been sent yet. */
         (void)sql_execution_check_rights(x);
     }
     sql_account(x->context, held_size, 0);
@@ -64,4 +66,22 @@ bool sql_language_run(struct sql_language_call *call, const struct sql_language_
     }
     call->body.size = size;
     return false;
+}
+
+void sql_language_stream(struct sql_language_call *call, struct sql_execution *x)
+{
+    if (call->send == NULL || call->body.size < PIECE_SIZE) {
+        return;
+    }
+    bool was_paused = sql_guard_pause();
+    bool is_sent =
+        sql_execution_check_rights(x) && call->send(call->sender, buf_bytes(&call->body));
+    sql_guard_resume(was_paused);
+    buf_reset(&call->body);
+    if (!is_sent && sql_continue(x->context)) {
+        sql_fail(x->context, SQLSTATE_QUERY_CANCELED, "the client has left");
+    }
+    if (!is_sent) {
+        sql_guard_leave(x->context);
+    }
 }

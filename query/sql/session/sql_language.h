@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A query language other than SQL, which responds to HTTP requests from within a session.
+/* A query language other than SQL, which responds to HTTP or gRPC requests from within a session.
  *
  *   request ──► queue ──► session opens ──► respond() ──► response
  *                 └────────────┴──────────► refuse() ───────▲
@@ -29,15 +29,19 @@ struct sql_language_call {
     const void *argument;              /* passed by the HTTP route's handler */
     struct sql_session *session;       /* NULL in refuse(), and for a route that needs no session */
     const struct sql_backend *backend; /* NULL in refuse() */
-    int (*status_of)(const char *state); /* the HTTP status that fits a SQLSTATE */
+    int (*status_of)(const char *state); /* the status that fits a SQLSTATE */
     /* Returns whether the request can run in the default database if its own database does not
      * exist. May be NULL. */
     bool (*reads_no_table)(const struct sql_language_call *call);
     /* The requested database if it does not exist and the default is used; otherwise NULL. */
     const char *missing_database;
+    /* Waits for the client, and sends a piece of the body ahead. Returns false if the call has
+     * ended. NULL if the route does not stream. */
+    bool (*send)(void *sender, struct bytes piece);
+    void *sender;
 
     /* The response. The texts are static. */
-    int status;                   /* starts as 200; one of rpc/http_status.h */
+    int status;                   /* of HTTP or gRPC; starts as success */
     const char *content_type;     /* starts as "application/json" */
     const char *content_encoding; /* may stay NULL */
     const char *warning;          /* for a header, if the body has no place for it; may stay NULL */
@@ -70,5 +74,8 @@ struct sql_language_work {
  * 'error' is set, and the body has the size that it had before. */
 MUST_CHECK bool sql_language_run(struct sql_language_call *call,
                                  const struct sql_language_work *work, struct sql_error *error);
+/* For work that began with an empty body: sends and empties the body if it has grown large and the
+ * route streams. Leaves the guard if the client has left, or the user has lost a right. */
+void sql_language_stream(struct sql_language_call *call, struct sql_execution *x);
 
 #endif
