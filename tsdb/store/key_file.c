@@ -96,6 +96,24 @@ static uint64_t *filter_word(const struct key_file *f, int64_t code, uint64_t *b
     return &f->filter[hash % filter_word_count(f->capacity)];
 }
 
+/* Finds several words before it changes them, so that their cache misses overlap. */
+static void add_to_filter(struct key_file *f, struct bytes entries)
+{
+    enum { GROUP_ENTRIES = 64 };
+    uint64_t *words[GROUP_ENTRIES];
+    uint64_t bits[GROUP_ENTRIES];
+    for (size_t at = 0; at < entries.size;) {
+        size_t count = 0;
+        for (; at < entries.size && count < GROUP_ENTRIES; at += ENTRY_SIZE, count++) {
+            words[count] = filter_word(f, (int64_t)bytes_get_u64(entries.data + at), &bits[count]);
+            __builtin_prefetch(words[count]);
+        }
+        for (size_t i = 0; i < count; i++) {
+            *words[i] |= bits[i];
+        }
+    }
+}
+
 static bool may_have(const struct key_file *f, int64_t code)
 {
     uint64_t bits = 0;
@@ -144,10 +162,8 @@ static enum err_code write_pages(struct key_file *f, struct err *e)
         f->pages[f->page_count++] =
             (struct page){(int64_t)bytes_get_u64(all.data + at), crc32c(0, all.data + at, size)};
     }
-    for (size_t at = 0; at < all.size && f->filter != NULL; at += ENTRY_SIZE) {
-        uint64_t bits = 0;
-        uint64_t *word = filter_word(f, (int64_t)bytes_get_u64(all.data + at), &bits);
-        *word |= bits;
+    if (f->filter != NULL) {
+        add_to_filter(f, all);
     }
     enum err_code code = key_space_check(f->space, all.size / ENTRY_SIZE, e);
     if (code == ERR_OK) {
@@ -165,8 +181,9 @@ enum err_code key_file_append(struct key_file *f, struct key_entry entry, struct
     CHECK(f->count == 0 || key_entry_is_before(f->last, entry));
     f->count++;
     f->last = entry;
-    buf_put_u64(&f->unwritten, (uint64_t)entry.code);
-    buf_put_u64(&f->unwritten, (uint64_t)entry.row_id);
+    uint8_t *encoded = buf_extend(&f->unwritten, ENTRY_SIZE);
+    bytes_put_u64(encoded, (uint64_t)entry.code);
+    bytes_put_u64(encoded + sizeof(uint64_t), (uint64_t)entry.row_id);
     return f->unwritten.size == WRITE_SIZE ? write_pages(f, e) : ERR_OK;
 }
 

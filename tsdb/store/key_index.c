@@ -54,7 +54,13 @@ static struct key_span span_of(const struct key_entry *first, size_t count)
 static void merge(struct key_span a, struct key_span b, struct key_entry *out)
 {
     while (a.first < a.end && b.first < b.end) {
-        *out++ = key_entry_is_before(*b.first, *a.first) ? *b.first++ : *a.first++;
+        /* Hashes would make a branch on the order unpredictable. */
+        const struct key_entry *heads[] = {a.first, b.first};
+        size_t side = a.first->code != b.first->code ? b.first->code < a.first->code
+                                                     : b.first->row_id < a.first->row_id;
+        *out++ = *heads[side];
+        a.first += 1 - side;
+        b.first += side;
     }
     struct key_span rest = a.first < a.end ? a : b;
     memcpy(out, rest.first, (size_t)(rest.end - rest.first) * sizeof *out);
