@@ -102,6 +102,16 @@ void last_rows_close(struct last_rows *l)
     mem_free(l);
 }
 
+/* The low half chooses the shard, and the high half the chain. Neighbouring blocks get adjacent
+ * chains of one shard, which saves a scan most of its cache misses. */
+static uint64_t hash_of(struct last_rows_key key)
+{
+    enum { NEIGHBOURS = 32 };
+    uint64_t offset = key.block % NEIGHBOURS;
+    key.block -= offset;
+    return hash64(bytes_of(&key, sizeof key)) + (offset << 32);
+}
+
 static uint32_t *list_of(struct shard *s, uint64_t hash)
 {
     void *lists = s->data;
@@ -166,7 +176,7 @@ void last_rows_put(struct last_rows *l, const struct last_rows_key *key, const s
     if (size > ROW_SIZE_MAX) {
         return;
     }
-    uint64_t hash = hash64(bytes_of(key, sizeof *key));
+    uint64_t hash = hash_of(*key);
     struct shard *s = &l->shards[(uint32_t)hash % l->shard_count];
     (void)pthread_mutex_lock(&s->mutex);
     if (s->data == NULL || size > SHARD_SIZE - s->size) {
@@ -217,7 +227,7 @@ static void give(const struct kept_row *k, struct rows *rows)
 
 bool last_rows_find(struct last_rows *l, const struct last_rows_key *key, struct rows *rows)
 {
-    uint64_t hash = hash64(bytes_of(key, sizeof *key));
+    uint64_t hash = hash_of(*key);
     struct shard *s = &l->shards[(uint32_t)hash % l->shard_count];
     (void)pthread_mutex_lock(&s->mutex);
     uint32_t place = s->data == NULL ? 0 : *list_of(s, hash);
@@ -253,7 +263,7 @@ static void sweep_shard(struct shard *s, bool (*keeps)(const void *context, stru
         const struct kept_row *k = row_at(s, (uint32_t)place);
         size_t size = size_of(k);
         if (keeps(context, k->key.part)) {
-            uint64_t hash = hash64(bytes_of(&k->key, sizeof k->key));
+            uint64_t hash = hash_of(k->key);
             memmove(s->data + s->size, k, size);
             link_row(s, hash, size);
         }
