@@ -33,6 +33,7 @@ enum ended_weaken {
     ENDED_WEAKEN_DELETES = 1 << 28,     /* Y7: a delete by filter sees only active series */
     ENDED_WEAKEN_BOUNDS = 1 << 29,      /* Y8: time bounds cover only local rows */
     ENDED_WEAKEN_TWINS = 1 << 30,       /* Y9: only twins in memory are found */
+    ENDED_WEAKEN_DIGESTS = 1 << 21,     /* Y11: ids count after lost entries, whatever their keys */
 };
 
 static inline bool ended_is_weakened(unsigned weaken, enum ended_weaken rule)

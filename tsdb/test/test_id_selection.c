@@ -40,6 +40,29 @@ TEST(id_selection, y11_after_lost_entries_an_id_of_another_series_deletes_nothin
     fixture_close(&f);
 }
 
+/* The log creates h0, h1 and h2, and deletes h1. A replay that has lost h0 gives h2 the id of h1. */
+static bool spares_other_series(unsigned weaken)
+{
+    struct fixture logged = open_hosts(3, 0);
+    struct fixture f = open_with_files("4");
+    struct buf steps = {0};
+    step_delete_id(&steps, &logged, 1, 0);
+    f.db->weaken = weaken;
+    allow_retiring(&f);
+    EXPECT_OK(put_hosts(&f, 1, 3, 10));
+    f.db->gaps_until = f.index + 1;
+    (void)!commit_steps(&f, &steps);
+    bool is_right = count_lines(scan_between(&f, "h2", 0, 100)) == 1;
+    fixture_close(&f);
+    fixture_close(&logged);
+    return is_right;
+}
+
+TEST(id_selection, y11_a_lost_series_moves_no_delete_to_its_neighbour)
+{
+    expect_rule(spares_other_series, ENDED_WEAKEN_DIGESTS);
+}
+
 TEST(id_selection, ids_need_cluster_version_5)
 {
     struct fixture f = open_with_files("4");

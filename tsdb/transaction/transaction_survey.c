@@ -208,8 +208,10 @@ static enum err_code add_table_delete(struct transaction_survey *s,
 static enum err_code survey_ids(struct transaction_survey *s, enum step_kind kind,
                                 const struct series_step *change, struct err *e)
 {
+    bool may_have_shifted = s->db != NULL && s->after_gaps && /* rule Y11 */
+                            !ended_is_weakened(s->db->weaken, ENDED_WEAKEN_DIGESTS);
     enum err_code code =
-        s->db != NULL && s->after_gaps /* rule Y11 */
+        may_have_shifted
             ? id_selection_verify(&change->ids, s->db->versions.current, change->table, e)
             : ERR_OK;
     if (code != ERR_OK) {
