@@ -399,9 +399,9 @@ bool sql_cursor_next(struct sql_cursor *cursor, struct sql_batch *out)
     return job.found;
 }
 
-void sql_cursor_set_target(struct sql_cursor *cursor, struct sql_target_windows *t)
+struct sql_run *sql_cursor_run(struct sql_cursor *cursor)
 {
-    cursor->run.target = t;
+    return &cursor->run;
 }
 
 void sql_cursor_supply(struct sql_cursor *cursor, struct sql_batch rows)

@@ -63,10 +63,20 @@ void loaded_series_unref(struct loaded_series *l)
     mem_free(l);
 }
 
+uint64_t loaded_series_budget(const struct loaded_series *l)
+{
+    return l != NULL ? tsdb_series_budget(l->db) : 0;
+}
+
+uint64_t loaded_series_budget_used(const struct loaded_series *l)
+{
+    return tsdb_series_memory(l->db);
+}
+
 bool loaded_series_lack_room(const struct loaded_series *l)
 {
-    uint64_t budget = l != NULL ? atomic_load(&l->db->series_budget) : 0;
-    return budget > 0 && atomic_load(&l->db->series_memory) >= budget;
+    uint64_t budget = loaded_series_budget(l);
+    return budget > 0 && loaded_series_budget_used(l) >= budget;
 }
 
 bool loaded_series_near_limit(const struct loaded_series *l)
@@ -95,6 +105,20 @@ bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t fro
         }
     }
     return size == 0 || atomic_load(&v->loaded->db->loaded_size) + size < size_max(v->loaded->db);
+}
+
+bool view_can_load_chosen(const struct tsdb_view *v, const struct table *t,
+                          struct series_choice choice)
+{
+    uint64_t max = size_max(v->loaded->db);
+    uint64_t size = atomic_load(&v->loaded->db->loaded_size);
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, t, choice);
+    while (size < max && ended_scan_next(&scan) != NULL) {
+        size += scan.woken != NULL ? 0 : SERIES_SIZE + scan.record.key.size + scan.record.tags.size;
+    }
+    (void)!ended_scan_end(&scan, NULL);
+    return size < max;
 }
 
 /* A transaction's overlay shares the series of its snapshot, but may give one other tags. Such a copy
@@ -164,7 +188,7 @@ enum err_code view_find_series(const struct tsdb_view *v, const struct table *t,
     return read != ERR_OK ? read : code;
 }
 
-static void add(struct series_list *l, const struct series *s)
+void series_list_add(struct series_list *l, const struct series *s)
 {
     l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof(struct series *));
     l->items[l->count++] = s;
@@ -180,23 +204,10 @@ enum err_code view_list_ended(const struct tsdb_view *v, const struct table *t,
     for (const struct series *s; code == ERR_OK && (s = ended_scan_next(&scan)) != NULL;) {
         code = scan.woken != NULL ? ERR_OK : keep(v->loaded, &s, false, e);
         if (code == ERR_OK) {
-            add(out, s);
+            series_list_add(out, s);
         }
     }
     series_sort(out->items, out->count);
     enum err_code read = ended_scan_end(&scan, e);
     return read != ERR_OK ? read : code;
-}
-
-enum err_code view_list_series(const struct tsdb_view *v, const struct table *t,
-                               struct series_list *out, struct err *e)
-{
-    const struct series_set *set = view_series_set(v, t);
-    enum err_code code = view_list_ended(v, t, series_all(), out, e);
-    bool has_ended = out->count > 0;
-    for (size_t i = 0, count = series_set_count_at(set, v->index); i < count; i++) {
-        add(out, series_set_at(set, i));
-    }
-    series_sort(out->items, has_ended ? out->count : 0);
-    return code;
 }

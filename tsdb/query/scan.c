@@ -46,6 +46,15 @@ static enum err_code begin(struct tsdb_scan *s, const struct tsdb_view *v, bool 
     return ERR_OK;
 }
 
+static bool has_ascending_ids(const struct tsdb_query *query)
+{
+    bool ascend = query->series != NULL && query->series_count > 1;
+    for (size_t i = 1; i < query->series_count && ascend; i++) {
+        ascend = query->series[i - 1]->id < query->series[i]->id;
+    }
+    return ascend;
+}
+
 enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query *query,
                                    struct tsdb_scan **out, struct err *e)
 {
@@ -68,6 +77,9 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
     s->batch_rows = (size_t)settings_value(v->version->settings, SETTING_KEY_SCAN_BATCH_SIZE);
     bool adds_ended = series_set_ended(s->request.table->series) != NULL &&
                       (query->series == NULL || query->adds_ended);
+    /* A window of series (series_windows.h) may read ahead in cold parts, as a whole table does. */
+    s->request.has_ended = !adds_ended && series_set_ended(s->request.table->series) != NULL &&
+                           tsdb_scan_touches_cold(s, v) && has_ascending_ids(query);
     s->view = v;
     s->waits = adds_ended && series_search_reads_files(v, &s->request);
     if (s->waits && ended_windows_suit(v, &s->request)) {

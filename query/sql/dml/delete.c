@@ -11,6 +11,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/bucket_purge.h"
+#include "sql/dml/joined_series.h"
 #include "sql/dml/row_editor.h"
 #include "sql/dml/target_rows.h"
 #include "sql/transaction/transaction_state.h"
@@ -41,6 +42,8 @@ struct delete_plan {
     const struct sql_query *by_series;
     /* Like 'by_series', over all series together; NULL if the delete selects only some series. */
     const struct sql_query *in_total;
+    const struct sql_query
+        *joined; /* like 'by_series', with USING (joined_series.h); may be NULL */
     /* NULL unless a materialized view keeps the buckets of the deleted rows. */
     const struct sql_purge *purge;
     const struct sql_bucket_remains *remains; /* NULL: the table has no materialized views */
@@ -65,16 +68,24 @@ static void *parse_delete(struct sql_parser *p)
     return d;
 }
 
-static const struct sql_query *bind_range(const struct sql_changed_table *t, struct sql_node *where,
-                                          bool all_series)
+/* The columns before KEY_COLUMNS. */
+static struct sql_list make_summaries(const struct sql_changed_table *t)
 {
     struct sql_arena *a = t->binding->arena;
     struct sql_node *time = sql_make_name(a, t->table->columns[0].name);
     struct sql_list values = {0};
-    struct sql_list keys = {0};
     sql_list_add(a, &values, sql_make_count(a));
     sql_list_add(a, &values, sql_make_node(a, SQL_NODE_CALL, "min", time, NULL));
     sql_list_add(a, &values, sql_make_node(a, SQL_NODE_CALL, "max", time, NULL));
+    return values;
+}
+
+static const struct sql_query *bind_range(const struct sql_changed_table *t, struct sql_node *where,
+                                          bool all_series)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list values = make_summaries(t);
+    struct sql_list keys = {0};
     if (!all_series) {
         sql_add_tag_names(a, t->table, true, &keys);
     }
@@ -133,6 +144,12 @@ static struct sql_node *bind_clock(const struct sql_changed_table *t, struct sql
 static void bind_ranges(const struct sql_changed_table *t, struct sql_node *where,
                         struct delete_plan *plan)
 {
+    if (t->others != NULL) {
+        struct sql_select *select =
+            sql_select_joined_series(t, where, (struct sql_list){0}, make_summaries(t));
+        plan->joined = select != NULL ? sql_binding_query(t->binding, select, NULL, 0) : NULL;
+        return;
+    }
     struct sql_conditions conditions = sql_split_conditions(t, where);
     if (!conditions.has_others) {
         plan->by_series = bind_range(t, where, false);
@@ -167,7 +184,7 @@ static void bind_delete(struct sql_binding *b)
     plan->parameter_count = b->parameter_count;
     struct sql_node *where = bind_clock(&t, d->where, plan);
     bind_for_views(&t, where, plan);
-    if (d->returning.count == 0 && d->others == NULL) {
+    if (d->returning.count == 0) {
         bind_ranges(&t, where, plan);
     }
     b->parameter_count = plan->parameter_count;
@@ -209,8 +226,7 @@ static void find_range(struct sql_execution *x, const struct sql_query *query, s
     const struct delete_plan *plan = x->plan;
     struct sql_tag_encoder tags;
     sql_tag_encoder_init(&tags, x->arena, plan->table);
-    sql_target_rows_init(&s->rows, x, query, plan->table,
-                         s->change.all_series ? SQL_TARGET_TOTAL : SQL_TARGET_SERIES);
+    sql_target_rows_init(&s->rows, x, query, plan->table, !s->change.all_series);
     struct sql_batch batch;
     while (sql_target_rows_next(&s->rows, &batch)) {
         for (size_t row = 0; row < batch.row_count; row++) {
@@ -239,9 +255,12 @@ static void add_steps(struct sql_execution *x, struct selection *s)
 static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
 {
     sql_return_rows(x, plan->returning);
+    const struct sql_query *by_series =
+        plan->joined != NULL && sql_needs_joined_series(x, plan->table) ? plan->joined
+                                                                        : plan->by_series;
     /* Delete row by row if an earlier WITH item has changed the table, because a range tombstone
      * would also hide the rows that it wrote. */
-    if (plan->by_series == NULL || sql_transaction_revisits(x->transaction, plan->table)) {
+    if (by_series == NULL || sql_transaction_revisits(x->transaction, plan->table)) {
         x->row_count = sql_run_edit(x, plan->rows);
         return;
     }
@@ -252,7 +271,7 @@ static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
     s.change.all_series =
         plan->in_total != NULL &&
         (is_version_1 || series_set_total(plan->table->series) > LISTED_SERIES_MAX);
-    find_range(x, s.change.all_series ? plan->in_total : plan->by_series, &s);
+    find_range(x, s.change.all_series ? plan->in_total : by_series, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count + s.by_id.row_count;
     bool is_range = is_version_1 || s.has_inexact_time ||
                     x->row_count > (uint64_t)sql_transaction_setting(

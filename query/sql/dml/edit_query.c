@@ -6,14 +6,19 @@
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_rows.h"
 
-static struct sql_node *make_own_name(const struct sql_changed_table *t, struct stored_index index)
+struct sql_node *sql_make_own_name(const struct sql_changed_table *t, const char *column)
 {
     struct sql_arena *a = t->binding->arena;
     struct sql_node *name =
         sql_make_name(a, t->from->alias != NULL ? t->from->alias : t->from->table.name);
-    name->text = table_field(t->table, index).name;
+    name->text = column;
     sql_list_add(a, &name->args, (void *)(uintptr_t)name->text);
     return name;
+}
+
+static struct sql_node *make_own_name(const struct sql_changed_table *t, struct stored_index index)
+{
+    return sql_make_own_name(t, table_field(t->table, index).name);
 }
 
 /* Joins the target with the tables of FROM or USING. A row with several join partners changes once,
@@ -136,7 +141,7 @@ uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan)
     struct sql_full_row before = new_row(x->arena, assigned->table);
     struct sql_full_row after = new_row(x->arena, assigned->table);
     struct sql_target_rows rows;
-    sql_target_rows_init(&rows, x, plan->query, assigned->table, SQL_TARGET_ROWS);
+    sql_target_rows_init(&rows, x, plan->query, assigned->table, false);
     struct sql_batch batch;
     bool goes_by_row = sql_returns_by_row(x, plan->query);
     bool ok = true;

@@ -76,6 +76,8 @@ struct sql_edit_plan {
 const struct sql_edit_plan *sql_bind_edit(const struct sql_changed_table *t, struct sql_node *where,
                                           const struct sql_assignments *assignments);
 uint64_t sql_run_edit(struct sql_execution *x, const struct sql_edit_plan *plan);
+/* The name of a column, qualified by the name or alias of the changed table. */
+struct sql_node *sql_make_own_name(const struct sql_changed_table *t, const char *column);
 
 /* --- single_row.c --- */
 

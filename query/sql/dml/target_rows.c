@@ -9,14 +9,11 @@ enum { WAKES_MAX = 1024, WAKES_SHARE = 16 };
 
 void sql_target_rows_init(struct sql_target_rows *r, struct sql_execution *x,
                           const struct sql_query *query, const struct table *table,
-                          enum sql_target_form form)
+                          bool is_by_series)
 {
     *r = (struct sql_target_rows){
         .execution = x, .query = query, .table = table, .expected = SIZE_MAX};
-    if (form != SQL_TARGET_TOTAL) {
-        r->windows =
-            sql_target_windows_open(query->program, x->view, table, form == SQL_TARGET_SERIES);
-    }
+    r->windows = sql_target_windows_open(query->program, x->view, table, is_by_series);
     if (r->windows != NULL) {
         int64_t share =
             sql_transaction_setting(x->transaction, SETTING_KEY_SERIES_PER_FILE) / WAKES_SHARE;
@@ -30,7 +27,7 @@ bool sql_target_rows_next(struct sql_target_rows *r, struct sql_batch *out)
     do {
         if (r->cursor == NULL) {
             r->cursor = sql_cursor_open(x->context, r->query, x->view, x->parameters);
-            sql_cursor_set_target(r->cursor, r->windows);
+            sql_cursor_run(r->cursor)->target = r->windows;
             sql_cursor_expect(r->cursor, r->expected);
         }
         if (sql_cursor_next(r->cursor, out)) {
@@ -44,7 +41,8 @@ bool sql_target_rows_next(struct sql_target_rows *r, struct sql_batch *out)
 
 bool sql_target_rows_take(struct sql_target_rows *r, struct bytes key, struct bytes values)
 {
-    const struct series *s = r->windows != NULL ? sql_target_windows_find(r->windows, key) : NULL;
+    const struct series *s =
+        r->windows != NULL ? sql_target_windows_find(r->windows, r->execution->context, key) : NULL;
     if (s == NULL || r->wakes_left-- > 0) {
         return false;
     }

@@ -7,8 +7,6 @@
 #include "sql/dml/row_changes.h"
 #include "tsdb/ended/id_selection_draft.h"
 
-enum sql_target_form { SQL_TARGET_ROWS, SQL_TARGET_SERIES, SQL_TARGET_TOTAL };
-
 struct sql_target_rows {
     struct sql_execution *execution;
     const struct sql_query *query;
@@ -21,10 +19,10 @@ struct sql_target_rows {
     size_t accounted;
 };
 
-/* 'form' says what a result row stands for. */
+/* 'is_by_series': the query has one row for each series. */
 void sql_target_rows_init(struct sql_target_rows *r, struct sql_execution *x,
                           const struct sql_query *query, const struct table *table,
-                          enum sql_target_form form);
+                          bool is_by_series);
 /* Do not call it again after it has returned false. */
 bool sql_target_rows_next(struct sql_target_rows *r, struct sql_batch *out);
 /* Offers the series of a current row, with the new tags that sql_tag_encoder_put() has encoded.

@@ -7,6 +7,7 @@
  * Neighbouring series with equal new values share one step. */
 #include "sql/access/sql_rights.h"
 #include "sql/dml/earlier_changes.h"
+#include "sql/dml/joined_series.h"
 #include "sql/dml/row_editor.h"
 #include "sql/dml/target_rows.h"
 #include "sql/transaction/transaction_state.h"
@@ -26,6 +27,7 @@ struct update_plan {
     /* The fast path for tags. For each series it yields the new tag values, the row count and the
      * primary tags. NULL if the fast path does not apply. */
     const struct sql_query *query;
+    const struct sql_query *joined;    /* like 'query', with FROM (joined_series.h); may be NULL */
     const struct sql_query *returning; /* may be NULL */
     uint64_t wide_rows_min; /* from so many rows on the change is wide (struct stamp); 0: never */
 };
@@ -92,6 +94,19 @@ static void bind_tags(const struct sql_changed_table *t, struct sql_node *where,
     select->where = where;
     sql_add_tag_names(a, t->table, false, &select->group);
     plan->query = sql_binding_query(b, select, targets->columns, targets->count);
+}
+
+static void bind_joined_tags(const struct sql_changed_table *t, struct sql_node *where,
+                             struct sql_list values, struct update_plan *plan)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list count = {0};
+    sql_list_add(a, &count, sql_make_count(a));
+    struct sql_select *select = sql_select_joined_series(t, where, values, count);
+    if (select != NULL) {
+        plan->joined =
+            sql_binding_query(t->binding, select, plan->targets.columns, plan->targets.count);
+    }
 }
 
 /* PostgreSQL computes the new values in the order of the table's columns. */
@@ -174,6 +189,10 @@ static void bind_update(struct sql_binding *b)
     } else if (tags.names.count > 0) {
         bind_tags(&t, u->where, &tags, plan);
     }
+    if (edits_tags && tags.names.count == all.count) {
+        plan->targets = all;
+        bind_joined_tags(&t, u->where, tags.values, plan);
+    }
     plan->wide_rows_min = wide_rows_min(&t, u);
     plan->returning = sql_bind_returning(b, u->returning, t.table, u->from->alias,
                                          sql_make_join(a, u->from, u->others));
@@ -211,7 +230,7 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
     buf_reset(&s->next_values);
     for (size_t i = 0; i < targets->count; i++) {
         if (!sql_tag_encoder_put(&s->tags, table_field(targets->table, targets->indexes[i]).place,
-                                 plan->query->columns[i].type, sql_datum_at(columns[i], row),
+                                 s->rows.query->columns[i].type, sql_datum_at(columns[i], row),
                                  &s->next_values)) {
             return false;
         }
@@ -230,12 +249,12 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
     return !sql_failed(x->context);
 }
 
-static void update_tags(struct sql_execution *x)
+static void update_tags(struct sql_execution *x, const struct sql_query *query)
 {
     const struct update_plan *plan = x->plan;
     struct tag_step s = {.earlier = sql_earlier_changes_open(x, plan->targets.table)};
     sql_tag_encoder_init(&s.tags, x->arena, plan->targets.table);
-    sql_target_rows_init(&s.rows, x, plan->query, plan->targets.table, SQL_TARGET_SERIES);
+    sql_target_rows_init(&s.rows, x, query, plan->targets.table, true);
     struct sql_batch batch;
     bool ok = true;
     while (ok && sql_target_rows_next(&s.rows, &batch)) {
@@ -256,10 +275,11 @@ static void run_update(struct sql_execution *x)
 {
     const struct update_plan *plan = x->plan;
     sql_return_rows(x, plan->returning);
-    if (plan->query != NULL) {
-        update_tags(x);
+    bool joins_series = plan->joined != NULL && sql_needs_joined_series(x, plan->targets.table);
+    if (joins_series || plan->query != NULL) {
+        update_tags(x, joins_series ? plan->joined : plan->query);
     }
-    if (plan->rows != NULL && !sql_failed(x->context)) {
+    if (!joins_series && plan->rows != NULL && !sql_failed(x->context)) {
         x->row_count = sql_run_edit(x, plan->rows);
     }
     x->transaction->now.is_wide |= plan->wide_rows_min != 0 && x->row_count >= plan->wide_rows_min;

@@ -4,11 +4,23 @@
 #define TIDEMARK_SQL_TEST_TARGET_FIXTURE_H
 
 #include "sql/test/changes_fixture.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/test/fixture_ended.h"
 
 #define FILL                                                                                       \
     "SELECT to_timestamp(t), i, 'h' || i, 's' || i % 3 FROM generate_series(1, 90) i, "            \
     "generate_series(1, 2) t"
+
+UNUSED_OK static void expect_too_many_to_load(struct fixture *store)
+{
+    struct tsdb_view *v = tsdb_view_pin(store->db);
+    struct table *t = NULL;
+    struct series_list list;
+    REQUIRE_OK(catalog_find(v->version->catalog, bytes_str("d"), bytes_str("a"), &t, NULL));
+    EXPECT_ERR(view_list_ended(v, t, series_all(), &list, &store->err), ERR_FULL);
+    mem_free(list.items);
+    tsdb_view_unpin(v);
+}
 
 UNUSED_OK static struct session_client *open_pair(struct changes *f)
 {
@@ -23,7 +35,7 @@ UNUSED_OK static struct session_client *open_pair(struct changes *f)
     retire_with(store, make_retirement(store));
     RUN(c, "INSERT INTO b " FILL);
     tsdb_series_set_budget(store->db, 2000);
-    EXPECT_RUN(c, "SELECT DISTINCT host FROM a WHERE host LIKE 'h%' ORDER BY 1", "ERROR 53200");
+    expect_too_many_to_load(store);
     return c;
 }
 
@@ -35,16 +47,42 @@ UNUSED_OK static void expect_equal(struct session_client *c)
                "0");
 }
 
-UNUSED_OK static void on_both(struct session_client *c, const char *verb, const char *rest)
+/* Runs a statement on each table, whose name replaces every @, and compares the results. */
+UNUSED_OK static void on_each(struct session_client *c, const char *pattern)
 {
-    char text[256];
-    char want[256];
-    (void)snprintf(text, sizeof text, "%s b %s", verb, rest);
-    (void)snprintf(want, sizeof want, "%s", session_run(c, text));
+    char text[512];
+    char want[8192];
+    test_context("%s", pattern);
+    for (const char *name = "ba"; *name != '\0'; name++) {
+        (void)snprintf(text, sizeof text, "%s", pattern);
+        for (char *at; (at = strchr(text, '@')) != NULL;) {
+            *at = *name;
+        }
+        if (*name == 'b') {
+            (void)snprintf(want, sizeof want, "%s", session_run(c, text));
+        }
+    }
     EXPECT(strstr(want, "ERROR") == NULL);
-    text[strlen(verb) + 1] = 'a';
     EXPECT_RUN(c, text, want);
     expect_equal(c);
+}
+
+UNUSED_OK static void on_both(struct session_client *c, const char *verb, const char *rest)
+{
+    char pattern[256];
+    (void)snprintf(pattern, sizeof pattern, "%s @ %s", verb, rest);
+    on_each(c, pattern);
+}
+
+/* Runs each change on new tables. It must change rows, and may wake only one series. */
+UNUSED_OK static void expect_changes_by_id(const char *const *patterns, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        struct changes f;
+        on_each(open_pair(&f), patterns[i]);
+        EXPECT_UINT(tsdb_series_woken(f.node.store.db), 1);
+        changes_close(&f);
+    }
 }
 
 #endif

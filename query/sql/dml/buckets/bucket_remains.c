@@ -6,19 +6,18 @@
  * reach them. The conditions are therefore tested on made-up rows, which have only a time and the
  * tags of a series. The lower bounds of the time must hold at the end of the frozen buckets. The
  * conditions on tags must hold for a series, and the upper bounds at its oldest frozen bucket. */
-#include "base/mem.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/executor/scan/target_windows.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/ended/loaded_series.h"
-#include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/query/series_windows.h"
 #include "tsdb/rollup/history_times.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -34,6 +33,7 @@ struct sql_bucket_remains {
     const struct sql_query *starts;
     const struct sql_query *of_tags;
     const struct sql_query *ends;
+    const struct sql_query *candidates; /* 'of_tags' on the table itself; only its filters run */
     bool has_others;
     /* The DELETE has no bound of the time, or it selects by tags from some time on. With only an
  * upper bound it is a purge, which keeps history. */
@@ -49,15 +49,21 @@ struct made_rows {
     int64_t times[TESTED_ROWS_MAX];
 };
 
-static const struct sql_query *bind_test(const struct sql_changed_table *t, struct sql_list nodes)
+static const struct sql_query *bind_test_on(const struct sql_changed_table *t,
+                                            struct sql_from *from, struct sql_list nodes)
 {
     struct sql_arena *a = t->binding->arena;
     struct sql_list values = {0};
     sql_list_add(a, &values, sql_make_name(a, t->table->columns[0].name));
     struct sql_select *select = sql_select_of(a, values);
-    select->from = sql_make_supplied(a, t->table, t->from->alias);
+    select->from = from;
     select->where = sql_make_and(a, nodes);
     return sql_binding_query(t->binding, select, NULL, 0);
+}
+
+static const struct sql_query *bind_test(const struct sql_changed_table *t, struct sql_list nodes)
+{
+    return bind_test_on(t, sql_make_supplied(t->binding->arena, t->table, t->from->alias), nodes);
 }
 
 const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
@@ -73,6 +79,7 @@ const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_change
     r->starts = bind_test(t, parts->starts);
     r->of_tags = bind_test(t, parts->of_tags);
     r->ends = bind_test(t, parts->ends);
+    r->candidates = bind_test_on(t, t->from, parts->of_tags);
     return r;
 }
 
@@ -172,31 +179,58 @@ static bool find_oldest(const struct tsdb_view *v, const struct scan_request *re
     return span.row_count > 0 && span.first <= request->until;
 }
 
-/* Tests the next series from *position on. In the test of the tags, the time of a row is its number,
- * so that the result tells which rows have passed. */
-static bool test_series(struct sql_execution *x, const struct sql_bucket_remains *r,
-                        const struct scan_request *frozen, const struct sql_query *of_times,
-                        const struct series_list *list, size_t *position)
-{
-    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
+/* Goes through the series that the conditions on tags select, in batches. It pauses the guard. */
+struct series_walk {
+    struct series_windows windows;
+    size_t position;       /* in the current window */
+    struct made_rows rows; /* the series of the current batch */
+    struct err failure;    /* of reading ended series */
+    bool was_paused;
+};
 
-    struct made_rows all = {0};
-    struct made_rows oldest = {0};
-    bool passed[TESTED_ROWS_MAX] = {false};
-    for (; *position < list->count && all.count < TESTED_ROWS_MAX; all.count++) {
-        all.series[all.count] = list->items[(*position)++];
-        all.times[all.count] = (int64_t)all.count;
+static void begin_walk(struct series_walk *w, struct sql_execution *x,
+                       const struct sql_bucket_remains *r, bool is_strict)
+{
+    *w = (struct series_walk){.rows.is_strict = is_strict, .was_paused = sql_guard_pause()};
+    struct sql_cursor *cursor = sql_cursor_open(x->context, r->candidates, x->view, x->parameters);
+    sql_target_candidates(sql_cursor_run(cursor), r->table, &w->windows);
+    sql_cursor_close(cursor);
+}
+
+/* Makes the next batch, which may be empty. In the test of the tags, the time of a row is its number,
+ * so that the result tells which rows have passed. */
+static bool walk_on(struct series_walk *w, struct sql_execution *x,
+                    const struct sql_bucket_remains *r)
+{
+    const struct series_list *list = &w->windows.list;
+    if (w->position == list->count) {
+        if (!w->windows.has_more || series_windows_next(&w->windows, &w->failure) != ERR_OK) {
+            return false;
+        }
+        w->position = 0;
     }
-    (void)test_rows(x, t, r->of_tags, &all, passed);
-    for (size_t i = 0; i < all.count; i++) {
-        struct twin_room room;
-        const struct series *twin =
-            passed[i] ? rollup_twin_find(frozen->table, all.series[i]->id, &room) : NULL;
-        if (twin != NULL && find_oldest(x->view, frozen, twin, &oldest.times[oldest.count])) {
-            oldest.count++;
+    size_t count = 0;
+    for (; w->position < list->count && count < TESTED_ROWS_MAX; count++) {
+        w->rows.series[count] = list->items[w->position++];
+        w->rows.times[count] = (int64_t)count;
+    }
+    bool passed[TESTED_ROWS_MAX] = {false};
+    w->rows.count = count;
+    (void)test_rows(x, catalog_table_of_id(sql_view_catalog(x->view), r->table->id), r->of_tags,
+                    &w->rows, passed);
+    w->rows.count = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (passed[i]) {
+            w->rows.series[w->rows.count++] = w->rows.series[i];
         }
     }
-    return of_times != NULL ? test_rows(x, t, of_times, &oldest, NULL) : oldest.count > 0;
+    return sql_continue(x->context);
+}
+
+static void end_walk(struct series_walk *w)
+{
+    series_windows_deinit(&w->windows);
+    sql_guard_resume(w->was_paused);
 }
 
 static bool holds_at(struct sql_execution *x, const struct sql_bucket_remains *r,
@@ -213,21 +247,24 @@ static bool selects_buckets(struct sql_execution *x, const struct sql_bucket_rem
                             const struct scan_request *frozen, const struct sql_query *of_times)
 {
     const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
-    struct series_list list;
-    struct err e;
-    struct sql_undo undo = {.release = mem_free};
-    bool was_paused = sql_guard_pause();
-    /* The answer only decides a warning, which is given in case of doubt. */
-    bool found = view_list_series(x->view, t, &list, &e) != ERR_OK;
-    undo.object = list.items;
-    sql_guard_resume(was_paused);
-    sql_undo_push(&undo);
-    for (size_t position = 0; !found && sql_continue(x->context) && position < list.count;) {
-        found = test_series(x, r, frozen, of_times, &list, &position);
+    struct series_walk w;
+    bool found = false;
+    begin_walk(&w, x, r, false);
+    while (!found && walk_on(&w, x, r)) {
+        struct made_rows oldest = {0};
+        for (size_t i = 0; i < w.rows.count; i++) {
+            struct twin_room room;
+            const struct series *twin =
+                rollup_twin_find(frozen->table, w.rows.series[i]->id, &room);
+            if (twin != NULL && find_oldest(x->view, frozen, twin, &oldest.times[oldest.count])) {
+                oldest.count++;
+            }
+        }
+        found = of_times != NULL ? test_rows(x, t, of_times, &oldest, NULL) : oldest.count > 0;
     }
-    sql_undo_pop(&undo);
-    mem_free(list.items);
-    return found;
+    end_walk(&w);
+    /* The answer only decides a warning, which is given in case of doubt. */
+    return found || w.failure.code != ERR_OK;
 }
 
 static bool has_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
@@ -296,33 +333,16 @@ static void remove_history(struct sql_execution *x, const struct table *t, struc
 /* Appends the keys of the series that the conditions on tags select. */
 static void find_keys(struct sql_execution *x, const struct sql_bucket_remains *r, struct buf *keys)
 {
-    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), r->table->id);
-    struct series_cursor *cursor = series_cursor_open(x->view, t, series_all());
-    for (bool has_more = true; has_more && sql_continue(x->context);) {
-        struct made_rows rows = {.is_strict = true};
-        struct series *copies[TESTED_ROWS_MAX];
-        bool passed[TESTED_ROWS_MAX] = {false};
-        for (const struct series *s;
-             rows.count < TESTED_ROWS_MAX && (s = series_cursor_next(cursor)) != NULL;
-             rows.count++) {
-            copies[rows.count] =
-                series_new(s->id, s->index_created, s->key, series_tags(s, x->view->index));
-            rows.series[rows.count] = copies[rows.count];
-            rows.times[rows.count] = (int64_t)rows.count;
+    struct series_walk w;
+    begin_walk(&w, x, r, true);
+    while (walk_on(&w, x, r)) {
+        for (size_t i = 0; i < w.rows.count; i++) {
+            rollup_change_put_key(keys, w.rows.series[i]->key);
         }
-        size_t copy_count = rows.count;
-        (void)test_rows(x, t, r->of_tags, &rows, passed);
-        for (size_t i = 0; i < copy_count; i++) {
-            if (passed[i]) {
-                rollup_change_put_key(keys, copies[i]->key);
-            }
-            series_unref(copies[i]);
-        }
-        has_more = copy_count == TESTED_ROWS_MAX;
     }
-    struct err e;
-    if (series_cursor_close(cursor, ERR_OK, &e) != ERR_OK) {
-        sql_fail_with(x->context, &e);
+    end_walk(&w);
+    if (w.failure.code != ERR_OK) {
+        sql_fail_with(x->context, &w.failure);
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include "sql/core/sql_guard.h"
 #include "sql/executor/scan/scans.h"
+#include "sql/executor/scan/windowed_scan.h"
 #include "sql/executor/sql_slices.h"
 #include "sql/functions/sql_state_format.h"
 #include "sql/planner/push_down.h"
@@ -166,6 +167,7 @@ struct output {
 
 struct stored_scan {
     struct sql_operator op;
+    struct sql_windowed_scan windowed; /* must be the second member */
     struct division division;
     struct rollup_stored *readers[ROLLUP_LEVELS_MAX];
     size_t position;              /* position of the next series in the list */
@@ -325,11 +327,14 @@ static size_t stored_next(struct sql_operator *op)
 {
     struct stored_scan *s = (struct stored_scan *)op;
     struct tsdb_query query;
-    if (!op->started && sql_scan_filters(op, &query)) {
+    if (!op->started && sql_windowed_scan_begin(op, &query)) {
         divide(&s->division, op, &query);
         if (s->division.plan.level_count > 0) {
             op->run->counts[op->plan->id].view = s->division.plan.levels[0].view;
         }
+    }
+    if (s->windowed.windows != NULL) {
+        return sql_windowed_scan_next(op);
     }
     begin_batch(s);
     size_t count = 0;
@@ -376,6 +381,7 @@ const struct sql_divisible sql_divisible_states = {stored_progress, NULL, stored
 static void stored_close(struct sql_operator *op)
 {
     struct stored_scan *s = (struct stored_scan *)op;
+    sql_windowed_scan_close(op);
     rollup_pieces_deinit(&s->division.pieces);
     for (size_t i = 0; i < ROLLUP_LEVELS_MAX; i++) {
         rollup_stored_close(s->readers[i]);

@@ -5,11 +5,13 @@
  * one scan for each such set of series. An index of an ordinary table may also require several
  * scans. */
 #include "sql/executor/scan/scan_history.h"
+#include "sql/executor/scan/windowed_scan.h"
 #include "sql/executor/sql_slices.h"
 #include "tsdb/query/series_span.h"
 
 struct table_scan {
     struct sql_operator op;
+    struct sql_windowed_scan windowed; /* must be the second member */
     struct tsdb_query query;
     /* For each table field: its position among the columns or the tags of a batch. */
     size_t *places;
@@ -95,7 +97,7 @@ static void prepare(struct table_scan *s)
     struct sql_operator *op = &s->op;
     const struct sql_plan *plan = op->plan;
     const struct table *t = plan->scan.table;
-    if (!sql_scan_filters(op, &s->query)) {
+    if (!sql_windowed_scan_begin(op, &s->query)) {
         return;
     }
     sql_history_begin(&s->history, op, &s->query);
@@ -247,6 +249,9 @@ static size_t scan_next(struct sql_operator *op)
     if (!op->started) {
         prepare(s);
     }
+    if (s->windowed.windows != NULL) {
+        return sql_windowed_scan_next(op);
+    }
     size_t count = read_next(s);
     if (s->history.is_pending && count > 0) {
         sql_history_note_rows(&s->history, &s->reader);
@@ -299,6 +304,7 @@ static void scan_close(struct sql_operator *op)
     struct table_scan *s = (struct table_scan *)op;
     sql_reader_close(&s->reader);
     sql_key_reader_close(&s->keys);
+    sql_windowed_scan_close(op);
 }
 
 const struct sql_operator_type sql_scan_operator = {sizeof(struct table_scan), scan_next,

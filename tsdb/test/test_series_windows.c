@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/query/series_windows.h"
+#include "tsdb/test/fixture_ended.h"
+
+/* Counts the series of d.m, or those of one host in rack 1. SIZE_MAX: a window has failed. */
+static size_t count_listed(struct fixture *f, const char *host)
+{
+    struct tsdb_view *v = tsdb_view_pin(f->db);
+    const struct bytes value = bytes_str(host);
+    const struct bytes rack = bytes_str("1");
+    const struct query_tag_filter key[] = {{bytes_str("host"), &value, 1},
+                                           {bytes_str("rack"), &rack, 1}};
+    const struct tsdb_query query = {.database = bytes_str("d"),
+                                     .table = bytes_str("m"),
+                                     .tag_filters = key,
+                                     .tag_filter_count = value.size > 0 ? 2 : 0};
+    struct series_windows w;
+    size_t count = 0;
+    EXPECT_OK(series_windows_init(&w, v, &query, &f->err));
+    while (w.has_more) {
+        count = series_windows_next(&w, &f->err) == ERR_OK ? count + w.list.count : SIZE_MAX;
+        EXPECT(w.list.count <= 4);
+    }
+    series_windows_deinit(&w);
+    tsdb_view_unpin(v);
+    return count;
+}
+
+TEST(series_windows, active_woken_and_ended_series_come_once_or_the_listing_fails)
+{
+    struct fixture f = open_ended(8, 0);
+    EXPECT_OK(set_setting(&f, "ts.series.per_file", "4"));
+    EXPECT_OK(put_hosts(&f, 6, 11, 20));
+    EXPECT_UINT(count_listed(&f, ""), 11);
+    EXPECT_UINT(count_listed(&f, "h1"), 1);
+    EXPECT_UINT(count_listed(&f, "h13"), 0);
+    (void)flip_ended(&f, 2);
+    EXPECT_UINT(count_listed(&f, "h7"), 1);
+    EXPECT_UINT(count_listed(&f, "h10"), 1);
+    EXPECT_UINT(count_listed(&f, ""), SIZE_MAX);
+    fixture_close(&f);
+}
