@@ -22,7 +22,10 @@ _Static_assert(SLICE_SIZE + LIMIT_SERIES_KEY_SIZE_MAX + (16 * ROLLUP_WORDS_MAX) 
 
 struct refresher {
     const struct table *store;
-    const struct series_set *full; /* the source's series if they fill their budget; else NULL */
+    const struct table *source;
+    bool lacks_room;             /* the series in memory fill their budget */
+    struct refresh_wakes *wakes; /* NULL: any number of series may wake */
+    bool waits;                  /* the slice has ended before a series that may not wake yet */
     struct bucket_scale scale;
     size_t word_count;
     struct rollup_compute *compute;
@@ -48,14 +51,13 @@ static void open_refresher(struct refresher *r, const struct tsdb_view *v,
     CHECK(view != NULL);
     *r = (struct refresher){
         .store = view->store,
+        .source = catalog_table_of_id(v->version->catalog, s->source_id),
+        .lacks_room = loaded_series_lack_room(v->loaded),
         .scale = s->scale,
         .word_count = rollup_word_count(&view->declared.rollup),
         .compute = rollup_compute_open(v, view, s->parent_id, engine),
         .request = {.table = view->store, .from = INT64_MIN, .until = INT64_MAX},
     };
-    if (loaded_series_lack_room(v->loaded)) {
-        r->full = catalog_table_of_id(v->version->catalog, s->source_id)->series;
-    }
     dirty_times_init(&r->dirty, &s->marks);
     uint32_t *positions = arena_array(&r->request.arena, r->word_count, sizeof *positions);
     for (size_t i = 0; i < r->word_count; i++) {
@@ -196,6 +198,23 @@ static enum err_code put_ranges(struct refresher *r, const struct series *s,
     return ERR_OK;
 }
 
+/* Storing buckets wakes an ended series. ERR_FULL: there is no room for that now. */
+static enum err_code check_waking(struct refresher *r, const struct series *s, struct err *e)
+{
+    const struct series_set *set = r->source->series;
+    if (series_set_ended(set) == NULL || series_set_find(set, s->hash, s->key) != NULL) {
+        return ERR_OK;
+    }
+    if (r->lacks_room && !rollup_twin_exists(r->store, s->id)) {
+        return err_set(e, ERR_FULL,
+                       "the first buckets of ended series wait until series take less "
+                       "than their memory budget: add memory, or drop the view");
+    }
+    r->waits = r->wakes != NULL && !refresh_wakes_take(r->wakes, s);
+    return r->waits ? err_set(e, ERR_FULL, "the buckets of ended series wait until others retire")
+                    : ERR_OK;
+}
+
 static enum err_code put_series(struct refresher *r, const struct series *s, int64_t *time_last,
                                 struct err *e)
 {
@@ -203,13 +222,10 @@ static enum err_code put_series(struct refresher *r, const struct series *s, int
     r->run_start = INT64_MIN;
     r->work += 1 + (r->dirty.marks.count / 8);
     enum err_code code = put_ranges(r, s, dirty_times_of(&r->dirty, s->id), time_last, e);
-    if (r->run.size > 0 && r->full != NULL && series_set_find(r->full, s->hash, s->key) == NULL &&
-        !rollup_twin_exists(r->store, s->id)) {
-        return err_set(e, ERR_FULL,
-                       "the first buckets of ended series wait until series take less "
-                       "than their memory budget: add memory, or drop the view");
+    if (code == ERR_OK && r->run.size > 0) {
+        code = check_waking(r, s, e);
     }
-    if (r->run.size > 0) {
+    if (code == ERR_OK && r->run.size > 0) {
         buf_put_blob(&r->series, s->key);
         buf_put_blob(&r->series, buf_bytes(&r->run));
         buf_reset(&r->run);
@@ -270,7 +286,13 @@ static enum err_code put_slice(struct refresher *r, struct series_cursor *cursor
                                struct rollup_slice *slice, struct err *e)
 {
     for (const struct series *s; (s = series_cursor_next(cursor)) != NULL;) {
+        bool had_progress = r->has_progress;
         enum err_code code = put_series(r, s, &slice->time_last, e);
+        if (r->waits && had_progress) {
+            slice->series_last = s->id - 1;
+            slice->time_last = INT64_MAX;
+            return ERR_OK;
+        }
         if (code == ERR_INVALID) {
             return stop_at_failure(r, cursor, s, slice);
         }
@@ -319,6 +341,13 @@ static const struct rollup_state *find_dirty(const struct version *v, struct rol
 enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engine *engine,
                                   struct rollup_pass *pass, struct buf *body, struct err *e)
 {
+    return rollup_refresh_make_within(v, engine, pass, NULL, body, e);
+}
+
+enum err_code rollup_refresh_make_within(const struct tsdb_view *v, struct rollup_engine *engine,
+                                         struct rollup_pass *pass, struct refresh_wakes *wakes,
+                                         struct buf *body, struct err *e)
+{
     const struct rollup_state *s = find_dirty(v->version, pass);
     if (s == NULL) {
         return ERR_OK;
@@ -326,6 +355,10 @@ enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engin
     struct refresher r;
     struct rollup_slice slice = {pass->series_id, UINT64_MAX, INT64_MAX};
     open_refresher(&r, v, s, engine);
+    r.wakes = wakes;
+    if (wakes != NULL) {
+        refresh_wakes_set_bounds(wakes, v, r.source);
+    }
     struct series_cursor *cursor = open_series(v, s, slice.series_first);
     enum err_code code = series_cursor_close(cursor, put_slice(&r, cursor, &slice, e), e);
     if (code == ERR_OK) {
@@ -339,7 +372,7 @@ enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engin
         (void)err_wrap(e, "materialized view %s.%s", r.store->database, r.store->name);
     }
     close_refresher(&r);
-    if ((code != ERR_OK && code != ERR_INVALID) || slice.series_last == UINT64_MAX) {
+    if ((code != ERR_OK && code != ERR_INVALID) || r.waits || slice.series_last == UINT64_MAX) {
         *pass = (struct rollup_pass){.view_id = s->id + 1};
     } else {
         pass->series_id = slice.series_last + (slice.time_last == INT64_MAX ? 1 : 0);

@@ -13,6 +13,7 @@
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_REFRESH_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_REFRESH_H
 
+#include "tsdb/rollup/refresh_wakes.h"
 #include "tsdb/rollup/rollup_compute.h"
 
 /* The position of a refresh pass. All zero at its start. */
@@ -29,6 +30,13 @@ struct rollup_pass {
 MUST_CHECK enum err_code rollup_refresh_make(const struct tsdb_view *v,
                                              struct rollup_engine *engine, struct rollup_pass *pass,
                                              struct buf *body, struct err *e);
+/* The same within a round of woken series. The slice ends before a series that must wait, and the
+ * pass goes on with the next view. ERR_FULL: such a slice would be empty. */
+MUST_CHECK enum err_code rollup_refresh_make_within(const struct tsdb_view *v,
+                                                    struct rollup_engine *engine,
+                                                    struct rollup_pass *pass,
+                                                    struct refresh_wakes *wakes, struct buf *body,
+                                                    struct err *e);
 
 /* The position of a walk over the series of a state view, for a caller that waits until the dirty
  * marks up to 'index' are cleared. */

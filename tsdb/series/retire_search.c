@@ -57,6 +57,8 @@ struct retire_search {
     bool erases;
     bool is_urgent;
     bool is_near_limit;
+    bool is_extra;
+    bool wants_extra;  /* the next search is an extra one */
     uint64_t table_id; /* FINDING: with 'series_id', where to resume */
     uint64_t series_id;
     size_t table_at; /* MEASURING: with 'series_at', where to resume */
@@ -110,7 +112,8 @@ static void end_search(struct retire_search *s)
         set_state(s, IDLE);
     }
     *s = (struct retire_search){.next_generation = s->next_generation,
-                                .erasure_index = s->erasure_index};
+                                .erasure_index = s->erasure_index,
+                                .wants_extra = s->wants_extra};
 }
 
 struct retire_search *retire_search_open(void)
@@ -169,12 +172,15 @@ static const struct series *series_for(const struct probe *p, size_t i, const st
     return i == 0 ? s : rollup_twin_find(p->readers[i].table, s->id, &p->readers[i].twin);
 }
 
-static bool is_quiet(const struct probe *p, const struct series *s, uint64_t generation)
+/* A refresh is no sign of a backfill, so the twins only need to have no buckets in memory. */
+static bool is_quiet(const struct retire_search *search, const struct probe *p,
+                     const struct series *s, uint64_t generation)
 {
     bool quiet = s != NULL;
     for (size_t i = 0; i < p->count && quiet; i++) {
         const struct series *x = series_for(p, i, s);
-        quiet = x == NULL || x->memory_generation < generation;
+        quiet =
+            x == NULL || x->memory_generation < (i == 0 ? generation : search->memory_generation);
     }
     return quiet;
 }
@@ -280,14 +286,23 @@ static const struct table *original_of(const struct retire_search *s, const stru
     return s->is_near_limit ? retirement_original_of(v, t) : NULL;
 }
 
+/* Whether the table retires its ended series, however few they are. */
+static bool takes_any(const struct retire_search *s, const struct version *v, const struct table *t)
+{
+    return min_count(v) == 0 ||
+           (s->is_extra && (t->is_store || series_set_ended(t->series) != NULL));
+}
+
 /* Returns the time before which the rows of an ended series lie; INT64_MIN: none retires. */
-static int64_t cutoff_of(const struct tsdb *db, const struct version *v, const struct table *t)
+static int64_t cutoff_of(const struct retire_search *s, const struct tsdb *db,
+                         const struct version *v, const struct table *t)
 {
     int64_t after_ms = settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_AFTER);
     if (after_ms > 0 && min_count(v) == 0) {
         return INT64_MAX;
     }
-    if (after_ms == 0 || series_set_count(t->series) < min_count(v) || table_time_unit_ns(t) == 0) {
+    size_t count = takes_any(s, v, t) ? series_set_total(t->series) : series_set_count(t->series);
+    if (after_ms == 0 || count < min_count(v) || table_time_unit_ns(t) == 0) {
         return INT64_MIN;
     }
     int64_t newest = INT64_MIN;
@@ -371,7 +386,7 @@ static bool find_series(struct retire_search *s, const struct tsdb_view *v, cons
         if (hurries && series_set_find(original->series, series->hash, series->key) != NULL) {
             continue;
         }
-        if (!is_quiet(&p, series, f->generation)) {
+        if (!is_quiet(s, &p, series, f->generation)) {
             f->awaits_flush |= hurries;
         } else if (hurries || ends_before(&p, series, cutoff)) {
             id_list_add(found, series->id);
@@ -426,7 +441,7 @@ static void end_table(struct retire_search *s, const struct tsdb_view *v, const 
 {
     struct found_table *f = &s->tables[s->table_count];
     size_t share = s->is_near_limit ? ENDED_SHARE_NEAR_LIMIT : ENDED_SHARE;
-    if (min_count(v->version) > 0 && original_of(s, v->version, t) == NULL &&
+    if (!takes_any(s, v->version, t) && original_of(s, v->version, t) == NULL &&
         f->series.count < series_set_count(t->series) / share &&
         f->series.count < RETIREMENT_SERIES_MAX) {
         f->series.count = 0;
@@ -457,7 +472,7 @@ static void find(struct retire_search *s, const struct tsdb *db, const struct ts
             clear_table(&s->tables[s->table_count]);
         }
         done = t->is_store ? find_twins(s, v->version, t, &left)
-                           : find_series(s, v, t, cutoff_of(db, v->version, t), &left);
+                           : find_series(s, v, t, cutoff_of(s, db, v->version, t), &left);
         if (done) {
             end_table(s, v, t);
         }
@@ -517,7 +532,7 @@ static void put_table(struct retire_search *s, const struct probe *p, const stru
     for (size_t i = 0; i < f->series.count && size + times.size < LIST_SIZE_MAX; i++) {
         uint64_t id = f->series.items[i];
         if (f->times[i].first > f->times[i].last ||
-            !is_quiet(p, series_set_of_id(p->table->series, id), f->generation)) {
+            !is_quiet(s, p, series_set_of_id(p->table->series, id), f->generation)) {
             continue;
         }
         group = ids.count % RETIREMENT_GROUP == 0 ? no_times : group;
@@ -571,7 +586,11 @@ static void begin_search(struct retire_search *s, struct tsdb *db, const struct 
     s->generation =
         min_count(now) > 0 && s->next_generation < in_memory ? s->next_generation : in_memory;
     s->memory_generation = in_memory;
-    s->next_generation = now->active->generation;
+    s->is_extra = s->wants_extra;
+    s->wants_extra = false;
+    if (!s->is_extra) { /* frequent searches would take the pauses of a backfill for its end */
+        s->next_generation = now->active->generation;
+    }
     s->erases = has_new_erasure(s, db);
     s->erasure_index = db->sweep_wanted_index;
     s->is_urgent = s->erases;
@@ -608,7 +627,8 @@ struct bytes retire_search_list(const struct retire_search *s, const struct tsdb
 
 bool retire_search_goes_on(const struct retire_search *s, const struct tsdb *db)
 {
-    return has_new_erasure(s, db) || (s->state != IDLE && retire_search_list(s, db).size == 0);
+    return has_new_erasure(s, db) ||
+           (s->state == IDLE ? s->wants_extra : retire_search_list(s, db).size == 0);
 }
 
 bool retire_search_may_find(const struct retire_search *s, struct tsdb *db)
@@ -620,4 +640,14 @@ bool retire_search_may_find(const struct retire_search *s, struct tsdb *db)
 bool retire_search_is_urgent(const struct retire_search *s)
 {
     return s->is_urgent;
+}
+
+void retire_search_ask_extra(struct retire_search *s)
+{
+    s->wants_extra = true;
+}
+
+bool retire_search_has_extra(const struct retire_search *s)
+{
+    return s->wants_extra || s->is_extra;
 }

@@ -35,5 +35,10 @@ void retire_search_step(struct retire_search *s, struct tsdb *db, const struct t
 struct bytes retire_search_list(const struct retire_search *s, const struct tsdb *db);
 /* Whether an erasure or a corrupt file waits for the list. */
 bool retire_search_is_urgent(const struct retire_search *s);
+/* Asks for an extra search, for the series that refreshes have woken (tsdb/rollup/refresh_wakes.h).
+ * It takes any number of ended series from a table that has some in files. */
+void retire_search_ask_extra(struct retire_search *s);
+/* Whether that search has yet to end, by finding nothing or by a retirement. */
+bool retire_search_has_extra(const struct retire_search *s);
 
 #endif

@@ -284,7 +284,8 @@ static bool is_awaited(const struct member *m)
                 member_memory_wants_checkpoint(m) || member_memory_delays_apply(m);
     return next || member_is_draining(m) || member_is_installing(m) || m->level != NULL ||
            member_disk_space_is_low(m) || member_disk_space_of_peer_is_low(m) ||
-           m->repair.protocol != NULL || member_kept_awaits_checkpoint(m);
+           m->repair.protocol != NULL || member_kept_awaits_checkpoint(m) ||
+           m->series.retires_woken;
 }
 
 static uint64_t share(uint64_t part, uint64_t whole)

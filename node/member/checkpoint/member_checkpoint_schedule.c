@@ -73,7 +73,7 @@ static bool is_due(struct member *m)
         m->schedule.index_needed <= m->applied_index + 1) {
         return true; /* some entries exist only in memory, and a restart would lose them */
     }
-    if (tier_mover_wants_checkpoint(m)) {
+    if (tier_mover_wants_checkpoint(m) || member_series_wants_checkpoint(m)) {
         return true;
     }
     bool vacuums = tsdb_vacuum_is_running(m->db) && !tier_mover_delays_vacuum(m);

@@ -35,6 +35,7 @@ struct slice_job {
     struct io *io;
     struct tsdb_view *view;
     struct rollup_pass pass;
+    struct refresh_wakes wakes;
     struct buf body;
     struct err err;
     enum err_code code;
@@ -81,10 +82,12 @@ static void use_slice(struct member *m, const struct slice_job *j)
     uint64_t pause_ms = PAUSE_FACTOR * (m->now_ms - r->began_ms);
     r->view_id = j->pass.view_id;
     r->series_id = j->pass.series_id;
+    r->wakes = j->wakes;
     r->resume_ms = m->now_ms + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
     if (j->code != ERR_OK) {
         r->poll_ms = m->now_ms + RETRY_MS;
-        if (m->now_ms >= r->quiet_ms) {
+        bool awaits_round = j->code == ERR_FULL && j->wakes.is_spent;
+        if (!awaits_round && m->now_ms >= r->quiet_ms) {
             r->quiet_ms = m->now_ms + QUIET_MS;
             log_warn(m->log, "node", "refresh-failed", "reason=\"%s\"", j->err.text);
         }
@@ -114,12 +117,14 @@ static void work_slice(struct job *job)
 {
     struct slice_job *j = (struct slice_job *)job;
     struct rollup_pass pass = j->pass;
+    struct refresh_wakes wakes = j->wakes;
     struct rollup_engine *engine = sql_view_engine_open(j->io);
-    j->code = rollup_refresh_make(j->view, engine, &pass, &j->body, &j->err);
+    j->code = rollup_refresh_make_within(j->view, engine, &pass, &wakes, &j->body, &j->err);
     sql_view_engine_close(engine);
     j->needs_store = j->code == ERR_UNAVAILABLE && job->lane == LANE_POOL;
     if (!j->needs_store) {
         j->pass = pass;
+        j->wakes = wakes;
     }
 }
 
@@ -157,9 +162,20 @@ static void begin_slice(struct member *m)
     j->member = m;
     j->io = storage_io(m->storage);
     j->pass = (struct rollup_pass){m->rollups.view_id, m->rollups.series_id};
+    j->wakes = m->rollups.wakes;
     set_state(&m->rollups, REFRESHER_COMPUTING);
     member_view_opened(m);
     member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+}
+
+/* Has the woken series of a spent round retired, and then begins the next round. */
+static void renew_wakes(struct member *m)
+{
+    struct refresh_wakes *w = &m->rollups.wakes;
+    if (w->count > 0) {
+        member_series_retire_woken(m);
+    }
+    *w = (struct refresh_wakes){.is_spent = m->series.retires_woken};
 }
 
 void member_rollups_tick(struct member *m)
@@ -170,6 +186,9 @@ void member_rollups_tick(struct member *m)
         return;
     }
     r->poll_ms = m->now_ms + POLL_MS;
+    if (r->wakes.is_spent) {
+        renew_wakes(m);
+    }
     uint64_t time_ms = member_trusted_time_ms(m);
     struct rollup_work work = tsdb_rollup_work(m->db, time_ms);
     if (work.advances && m->now_ms >= r->advance_ms) {

@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "node/member/member.h"
+#include "tsdb/rollup/refresh_wakes.h"
 
 enum refresher_state { REFRESHER_IDLE, REFRESHER_COMPUTING, REFRESHER_PROPOSING };
 
@@ -23,6 +24,7 @@ struct member_rollups {
     /* view_id and series_id are the position at which the refresh pass continues. */
     uint64_t view_id;
     uint64_t series_id;
+    struct refresh_wakes wakes;
     bool goes_on;        /* the next tick is due at once */
     uint64_t poll_ms;    /* when to look for work again */
     uint64_t advance_ms; /* the earliest time to advance a watermark again */

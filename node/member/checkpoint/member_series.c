@@ -108,6 +108,13 @@ static bool is_search_due(const struct member *m)
                                                       series_sweep_is_outgrown(s->sweep, m->db));
 }
 
+/* No rows up to this index are in memory. The control file names a checkpoint before it frees them. */
+static uint64_t flushed_index(const struct member *m)
+{
+    return member_checkpoint_is_running(m) ? m->checkpointer.index_previous
+                                           : member_control(m)->checkpoint_index;
+}
+
 static void tick_retiring(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -117,6 +124,11 @@ static void tick_retiring(struct member *m)
     if (s->retiring == NULL) {
         s->retiring = retire_search_open();
     }
+    if (s->woken_index != 0 && flushed_index(m) >= s->woken_index) {
+        s->woken_index = 0;
+        retire_search_ask_extra(s->retiring);
+    }
+    s->retires_woken = s->woken_index != 0 || retire_search_has_extra(s->retiring);
     if (!retire_search_goes_on(s->retiring, m->db)) {
         uint64_t pause_ms =
             s->near_limit && s->interval_ms > PAUSE_MIN_MS ? PAUSE_MIN_MS : s->interval_ms;
@@ -148,6 +160,7 @@ void member_series_tick(struct member *m)
         s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
     }
     s->is_awaited = s->is_awaited && member_may_propose(m);
+    s->retires_woken = s->retires_woken && member_may_propose(m);
     if (!member_may_propose(m) || member_is_draining(m) || m->level != NULL) {
         return;
     }
@@ -183,6 +196,19 @@ bool member_series_can_remove(const struct member *m)
 {
     return m->db != NULL && (has_empty(m) || retired_list(m).size > 0) &&
            (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0);
+}
+
+void member_series_retire_woken(struct member *m)
+{
+    m->series.retires_woken = true;
+    m->series.woken_index = m->applied_index;
+}
+
+bool member_series_wants_checkpoint(const struct member *m)
+{
+    return m->series.retires_woken &&
+           (m->series.woken_index > member_control(m)->checkpoint_index ||
+            (retired_list(m).size > 0 && member_series_can_remove(m)));
 }
 
 /* A list that does not fit in the entry waits for the next checkpoint. */

@@ -28,6 +28,9 @@ struct member_series {
     bool retiring_runs;
     uint64_t retiring_ms; /* when that search last began */
     uint64_t interval_ms; /* ts.series.retire_interval */
+    bool retires_woken;   /* see member_series_retire_woken() */
+    uint64_t
+        woken_index; /* its search waits for a checkpoint of this index; 0: it has been asked for */
 };
 
 void member_series_tick(struct member *m);
@@ -35,6 +38,11 @@ void member_series_tick(struct member *m);
 void member_series_put_empty(const struct member *m, struct buf *checkpoint);
 /* Whether a checkpoint would remove or retire series now. */
 bool member_series_can_remove(const struct member *m);
+/* Retires the series that refreshes have woken, by a checkpoint, a search and another checkpoint.
+ * 'retires_woken' is set until that has ended, whatever the search finds. */
+void member_series_retire_woken(struct member *m);
+/* Whether one of those two checkpoints is due. */
+bool member_series_wants_checkpoint(const struct member *m);
 /* Drops the search for empty series when the tsdb is replaced or closed. No step may be running. */
 void member_series_forget(struct member *m);
 
