@@ -5,6 +5,11 @@
 #include "base/mem.h"
 #include "tsdb/query/series_search.h"
 
+/* A scan holds groups and aggregates for each series of a window, so a small node gets small ones. */
+enum { BUDGET_PER_SERIES = 16 * LIMIT_KIB, WINDOW_SERIES_MIN = 4096 };
+/* Comparing more values with the keys of a page costs more than reading it. */
+enum { CHOSEN_VALUES_MAX = 1024 };
+
 enum err_code series_windows_init(struct series_windows *w, const struct tsdb_view *v,
                                   const struct tsdb_query *query, struct err *e)
 {
@@ -17,6 +22,7 @@ enum err_code series_windows_init(struct series_windows *w, const struct tsdb_vi
     r->index = v->index;
     struct series_choice choice = series_search_choice(r);
     choice.bounds = series_search_times(v, r->table, r->from, r->until).bounds;
+    choice.value_count = choice.value_count <= CHOSEN_VALUES_MAX ? choice.value_count : 0;
     ended_scan_init(&w->rest, v, r->table, choice);
     w->has_key = scan_request_key(r, &w->key);
     w->has_more = true;
@@ -85,9 +91,18 @@ static void list_by_key(struct series_windows *w)
     w->has_more = false;
 }
 
+static size_t window_count_max(const struct tsdb_view *v)
+{
+    size_t max = (size_t)settings_value(v->version->settings, SETTING_KEY_SERIES_PER_FILE);
+    uint64_t budget = loaded_series_budget(v->loaded);
+    size_t share = budget > 0 ? budget / BUDGET_PER_SERIES : max;
+    share = share > WINDOW_SERIES_MIN ? share : WINDOW_SERIES_MIN;
+    return share < max ? share : max;
+}
+
 static void list_others(struct series_windows *w)
 {
-    size_t max = (size_t)settings_value(w->view->version->settings, SETTING_KEY_SERIES_PER_FILE);
+    size_t max = window_count_max(w->view);
     while (w->list.count < max && ended_scan_next(&w->rest) != NULL) {
         series_list_add(&w->list, ended_scan_take(&w->rest));
     }

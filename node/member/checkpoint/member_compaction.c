@@ -114,7 +114,7 @@ static bool is_due(const struct member *m)
     uint64_t time_ms = between_ms * m->settings.completion_target / ALL;
     uint64_t passed_ms = m->now_ms - m->compaction.started_ms;
     return m->compaction.passed > 0 || passed_ms >= time_ms || tsdb_vacuum_is_running(m->db) ||
-           tier_mover_is_urgent(m) || m->series.is_awaited ||
+           tier_mover_is_urgent(m) || m->series.is_awaited || m->series.retires_woken ||
            share_done(&m->compaction.progress) <= passed_ms * ALL / time_ms;
 }
 

@@ -97,6 +97,7 @@ static bool open_windows(struct sql_operator *op, const struct tsdb_view *v,
     struct err e;
     state_of(op)->windows = w;
     w->query = *query;
+    w->query.tag_filter_count = 0; /* the series of a window have passed them */
     bool was_paused = sql_guard_pause();
     bool delegates = series_windows_init(&w->series, v, query, &e) == ERR_OK &&
                      series_windows_read_files(&w->series) &&

@@ -8,6 +8,7 @@
 
 #include "sql/planner/joins/join_planning.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/series/series_limits.h"
 
 enum { GUESSED_VALUES = 200, GUESSED_ITEMS = 10, SAMPLED_SIZE_MAX = 256, TRACED_STEPS_MAX = 64 };
 
@@ -57,6 +58,17 @@ static bool is_unique_field(const struct table *t, size_t source)
     return source == 0 && table_has_row_ids(t);
 }
 
+/* Only active series are indexed. The ended ones are taken to differ in the tag with most values. */
+static double distinct_in_tag(const struct table *t, const struct tag *tag)
+{
+    double count = (double)series_set_value_count(t->series, tag->id);
+    if (series_set_ended(t->series) == NULL || series_widest_tag(t, &(uint64_t){0}) != tag) {
+        return count;
+    }
+    return fmax(count, 1) * (double)series_set_total(t->series) /
+           fmax((double)series_set_count(t->series), 1);
+}
+
 static double distinct_in_field(struct sql_program *p, const struct table *t, size_t source)
 {
     double rows = sql_statistics_rows(p->statistics, t);
@@ -64,7 +76,7 @@ static double distinct_in_field(struct sql_program *p, const struct table *t, si
         return rows;
     }
     if (source >= t->column_count && t->tags[source - t->column_count].primary) {
-        return (double)series_set_value_count(t->series, t->tags[source - t->column_count].id);
+        return distinct_in_tag(t, &t->tags[source - t->column_count]);
     }
     const struct sql_sample *sample = sql_statistics_sample(p->statistics, t, source);
     return sample != NULL && sample->distinct > 0 ? sample->distinct : fmin(rows, GUESSED_VALUES);
