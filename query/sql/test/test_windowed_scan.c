@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/test/target_fixture.h"
 #include "sql/test/views_fixture.h"
+#include "sql/types/sql_time.h"
 
 TEST(windowed_scan, queries_read_more_ended_series_than_fit_into_memory)
 {
@@ -63,6 +64,9 @@ TEST(windowed_scan, history_is_read_and_deleted_by_tag)
     RUN(c, "SET client_min_messages = error");
     EXPECT_RUN(c, "DELETE FROM a WHERE host = 'h90'", "DELETE 0");
     EXPECT_RUN(c, "DELETE FROM a WHERE site = 's1' AND host LIKE 'h_'", "DELETE 0");
-    EXPECT_RUN(c, "SELECT sum(n) FROM (SELECT last(v, ts) n FROM a GROUP BY host) x", "3993");
+    EXPECT_RUN(
+        c,
+        "SELECT sum(n) FROM (SELECT last(v, ts) n FROM a WHERE ts > '-infinity' GROUP BY host) x",
+        "3993");
     changes_close(&f);
 }
