@@ -19,7 +19,8 @@ from harness.messages import STALE, Series
 PROGRAMS = take_programs()
 HOUR = 3600
 START = (int(time.time()) // HOUR - 48) * HOUR
-ENDLESS = "quantile_over_time(0.5, vector(time())[5d:1s])[5d:1s]"
+# The quantile alternates between 0 and 1, so each step moves all values of its window.
+ENDLESS = "quantile_over_time(time() % 2, vector(time())[5d:1s])[5d:1s]"
 RUNNING = "FROM pg_stat_activity WHERE application_name = 'promql' AND state = 'active'"
 HOURS = """CREATE MATERIALIZED VIEW hours AS
     SELECT time_bucket('1 hour', time) AS hour, __name__, job, instance, labels,

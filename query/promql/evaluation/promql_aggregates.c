@@ -34,16 +34,11 @@ struct promql_accumulator *promql_group_at(struct promql_task *t, struct promql_
                               t->grid.count);
 }
 
-static void fold_series(void *grouping, const struct promql_series *all)
+static void fold_series(void *grouping, const struct promql_series *s)
 {
     struct grouping *g = grouping;
     struct promql_task *t = g->task;
-    struct promql_steps steps = promql_steps_of(all);
-    if (steps.count == 0) {
-        return;
-    }
-    const struct promql_series part = promql_series_part(all, steps.first, steps.count);
-    const struct promql_series *s = &part;
+    struct promql_steps steps = promql_steps_of(s, t->grid);
     struct promql_accumulator *each = promql_group_at(t, g->groups, group_of(t, s->labels), steps);
     if (s->histograms == NULL) {
         promql_accumulate_floats((enum promql_statistic)t->node->function->variant, each, s);
@@ -70,9 +65,9 @@ void promql_run_aggregate(struct promql_task *t)
         const struct promql_entry *group = promql_map_at(&groups, i);
         const struct promql_strip *strip = group->value;
         const struct promql_accumulator *each = strip->items;
-        struct promql_series *out = promql_begin(t, group->key);
+        struct promql_series *out = promql_begin(t, group->key, strip->steps);
         for (size_t k = 0; k < strip->steps.count; k++) {
-            promql_set(t->scratch, out, strip->steps.first + k,
+            promql_set(t->scratch, out, k,
                        promql_conclude(t, &each[k], (struct bytes){0}));
         }
         promql_emit(t, out);
@@ -89,6 +84,7 @@ static void count_series(void *grouping, const struct promql_series *s)
     struct bytes name = promql_arg(t->node, 0)->text;
     struct bytes labels = group_of(t, s->labels);
     bool is_dropped = !t->node->keeps_labels && promql_names_have(t->node->labels, name);
+    size_t first = promql_steps_of(s, t->grid).first;
     struct promql_series *out = NULL;
     for (size_t i = 0; i < s->count; i++) {
         if (!promql_has(s, i)) {
@@ -101,11 +97,12 @@ static void count_series(void *grouping, const struct promql_series *s)
             struct promql_entry *group = promql_map_put(
                 g->groups, promql_labels_set(t->scratch, labels, name, bytes_str(value)));
             if (group->value == NULL) {
-                group->value = promql_series_new(t->arena, group->key, t->grid);
+                group->value = promql_series_new(t->arena, group->key, (struct promql_grid){s->times + i, 1});
             }
             out = group->value;
         }
-        out->values[i] = promql_has(out, i) ? out->values[i] + 1 : 1;
+        size_t at = promql_series_cover(t->arena, out, (struct promql_steps){first + i, 1}, t->grid);
+        out->values[at] = promql_has(out, at) ? out->values[at] + 1 : 1;
     }
 }
 
@@ -128,8 +125,7 @@ static struct promql_map collect_groups(struct promql_task *t)
     struct promql_map groups = {.arena = t->arena};
     struct sql_list all = promql_collect(t, input_of(t));
     for (uint32_t i = 0; i < all.count; i++) {
-        struct promql_held *held = all.items[i];
-        const struct promql_series *s = &held->series;
+        struct promql_series *s = all.items[i];
         if (s->histograms != NULL) {
             promql_note(t, PROMQL_INFO, input_of(t), "ignored histogram in %s aggregation",
                         t->node->function->name);
@@ -138,10 +134,78 @@ static struct promql_map collect_groups(struct promql_task *t)
         if (group->value == NULL) {
             group->value = sql_new(t->arena, 1, sizeof(struct sql_list));
         }
-        sql_list_add(t->arena, group->value, held);
+        sql_list_add(t->arena, group->value, s);
         sql_arena_reset(t->scratch);
     }
     return groups;
+}
+
+struct member {
+    struct promql_series series;
+    struct promql_steps steps;
+    uint32_t index; /* in the list of the group */
+};
+
+/* Passes over the steps of a group, and at each looks only at the series that include it. */
+struct sweep {
+    struct promql_steps steps;
+    /* The first 'live_count' have begun and not ended. Those from 'next' on have not begun, and
+     * are sorted by their first step. */
+    struct member *members;
+    size_t live_count;
+    size_t next;
+    size_t count;
+    double *values;    /* the floats of the current step */
+    uint32_t *indexes; /* the series of each value */
+};
+
+static int compare_starts(const void *a, const void *b)
+{
+    size_t x = ((const struct member *)a)->steps.first;
+    size_t y = ((const struct member *)b)->steps.first;
+    return (x > y) - (x < y);
+}
+
+static struct sweep begin_sweep(struct promql_task *t, struct sql_list series)
+{
+    struct sweep s = {.members = sql_take(t->scratch, series.count * sizeof *s.members),
+                      .count = series.count,
+                      .values = sql_take(t->scratch, series.count * sizeof *s.values),
+                      .indexes = sql_take(t->scratch, series.count * sizeof *s.indexes)};
+    bool is_sorted = true;
+    for (uint32_t i = 0; i < series.count; i++) {
+        const struct promql_series *own = series.items[i];
+        s.members[i] = (struct member){*own, promql_steps_of(own, t->grid), i};
+        s.steps = promql_steps_unite(s.steps, s.members[i].steps);
+        is_sorted &= i == 0 || s.members[i - 1].steps.first <= s.members[i].steps.first;
+    }
+    if (!is_sorted) {
+        qsort(s.members, s.count, sizeof *s.members, compare_starts);
+    }
+    return s;
+}
+
+/* Moves to the next step, and returns the number of its floats. */
+static size_t sweep_to(struct sweep *s, size_t step)
+{
+    while (s->next < s->count && s->members[s->next].steps.first <= step) {
+        s->members[s->live_count++] = s->members[s->next++];
+    }
+    sql_charge((s->live_count + 1) * 4 * SQL_WORK_STEP);
+    size_t count = 0;
+    for (size_t i = 0; i < s->live_count;) {
+        struct member *m = &s->members[i];
+        size_t at = step - m->steps.first;
+        if (at >= m->steps.count) {
+            *m = s->members[--s->live_count];
+            continue;
+        }
+        s->values[count] = m->series.values[at];
+        s->indexes[count] = m->index;
+        count += promql_has_float(&m->series, at);
+        i++;
+    }
+    return count;
 }
 
 void promql_run_quantile(struct promql_task *t)
@@ -149,18 +213,13 @@ void promql_run_quantile(struct promql_task *t)
     const double *quantiles = promql_quantiles(t, promql_arg(t->node, 0));
     struct promql_map groups = collect_groups(t);
     for (uint32_t i = 0; i < groups.entries.count; i++) {
-        const struct sql_list *members = promql_map_at(&groups, i)->value;
-        struct promql_series *out = promql_begin(t, promql_map_at(&groups, i)->key);
-        double *values = sql_take(t->scratch, members->count * sizeof *values);
-        for (size_t step = 0; step < out->count; step++) {
-            size_t count = 0;
-            for (uint32_t k = 0; k < members->count; k++) {
-                struct promql_sample s = promql_held_at(members->items[k], step);
-                values[count] = s.value;
-                count += promql_is_float(s);
-            }
+        const struct promql_entry *group = promql_map_at(&groups, i);
+        struct sweep s = begin_sweep(t, *(const struct sql_list *)group->value);
+        struct promql_series *out = promql_begin(t, group->key, s.steps);
+        for (size_t k = 0; k < out->count; k++) {
+            size_t count = sweep_to(&s, s.steps.first + k);
             if (count > 0) {
-                out->values[step] = promql_quantile_of(quantiles[step], values, count);
+                out->values[k] = promql_quantile_of(quantiles[s.steps.first + k], s.values, count);
             }
         }
         promql_emit(t, out);
@@ -184,16 +243,15 @@ static int compare_ranks(const void *a, const void *b)
 
 /* Ranks the series by their float value at 'step', and returns how many are kept, at most 'wanted'.
  * 'ranks' must have an element for every series. */
-static size_t rank_series(const struct promql_task *t, struct sql_list series, size_t step,
+static size_t rank_series(const struct promql_task *t, struct sweep *s, size_t step,
                           size_t wanted, struct rank *ranks)
 {
     size_t count = 0;
     bool is_full = false; /* ranks[wanted - 1] is the score to beat */
-    sql_charge((size_t)series.count * 4 * SQL_WORK_STEP);
-    for (uint32_t i = 0; i < series.count && wanted > 0; i++) {
-        struct promql_sample s = promql_held_at(series.items[i], step);
-        struct rank r = {s.value * t->node->function->variant, i};
-        if (!promql_is_float(s) || (is_full && compare_ranks(&r, &ranks[wanted - 1]) > 0)) {
+    size_t float_count = sweep_to(s, step);
+    for (size_t i = 0; i < float_count && wanted > 0; i++) {
+        struct rank r = {s->values[i] * t->node->function->variant, s->indexes[i]};
+        if (is_full && compare_ranks(&r, &ranks[wanted - 1]) > 0) {
             continue;
         }
         ranks[count++] = r;
@@ -203,37 +261,35 @@ static size_t rank_series(const struct promql_task *t, struct sql_list series, s
             is_full = true;
         }
     }
-    qsort(ranks, count, sizeof *ranks, compare_ranks);
+    if (count > wanted || t->grid.count == 1) { /* only an instant vector has an order */
+        qsort(ranks, count, sizeof *ranks, compare_ranks);
+    }
     return count < wanted ? count : wanted;
 }
 
 static void emit_best(struct promql_task *t, struct sql_list members, const double *limits)
 {
     struct rank *ranks = sql_take(t->scratch, members.count * sizeof *ranks);
-    struct promql_held **outputs = sql_new(t->scratch, members.count, sizeof(void *));
+    struct promql_series **outputs = sql_new(t->scratch, members.count, sizeof(void *));
     struct sql_list chosen = {0};
-    for (size_t step = 0; step < t->grid.count; step++) {
+    struct sweep sweep = begin_sweep(t, members);
+    for (size_t step = sweep.steps.first; step < sweep.steps.first + sweep.steps.count; step++) {
         size_t wanted = (size_t)fmin(fmax(limits[step], 0), members.count);
-        size_t count = rank_series(t, members, step, wanted, ranks);
+        size_t count = rank_series(t, &sweep, step, wanted, ranks);
         for (size_t i = 0; i < count; i++) {
-            const struct promql_held *s = members.items[ranks[i].index];
-            struct promql_held **out = &outputs[ranks[i].index];
+            const struct promql_series *s = members.items[ranks[i].index];
+            struct promql_steps steps = promql_steps_of(s, t->grid);
+            struct promql_series **out = &outputs[ranks[i].index];
             if (*out == NULL) {
-                *out = sql_new(t->scratch, 1, sizeof **out);
-                (*out)->series.labels = s->series.labels;
-                promql_held_cover(t->scratch, *out,
-                                  (struct promql_steps){s->first, s->series.count}, t->grid);
+                *out = promql_begin(t, s->labels, steps);
                 sql_list_add(t->scratch, &chosen, *out);
             }
-            (*out)->series.values[step - s->first] = s->series.values[step - s->first];
+            (*out)->values[step - steps.first] = s->values[step - steps.first];
         }
     }
-    struct sql_arena scratch = {.context = t->arena->context};
     for (uint32_t i = 0; i < chosen.count; i++) {
-        promql_emit(t, promql_held_spread(&scratch, chosen.items[i], t->grid));
-        sql_arena_reset(&scratch);
+        promql_emit(t, chosen.items[i]);
     }
-    sql_arena_deinit(&scratch);
 }
 
 void promql_run_top(struct promql_task *t)

@@ -12,12 +12,13 @@
 
 struct bucket_series {
     double bound;
-    const struct promql_held *series;
+    const struct promql_series *series;
 };
 
 struct distribution {
     struct sql_list buckets; /* of struct bucket_series */
-    const struct promql_held *native;
+    const struct promql_series *native;
+    struct promql_steps steps; /* includes those of all its series */
 };
 
 /* A cumulative bucket of a classic histogram: 'count' observations are at most 'bound'. */
@@ -36,25 +37,26 @@ struct estimator {
     struct bytes labels; /* the labels of the histogram being estimated */
 };
 
-static struct distribution *put_distribution(struct estimator *e, struct bytes labels)
+static struct distribution *put_distribution(struct estimator *e, struct bytes labels, const struct promql_series *s)
 {
     struct promql_entry *entry = promql_map_put(&e->distributions, labels);
     if (entry->value == NULL) {
         entry->value = sql_new(e->task->arena, 1, sizeof(struct distribution));
     }
-    return entry->value;
+    struct distribution *d = entry->value;
+    d->steps = promql_steps_unite(d->steps, promql_steps_of(s, e->task->grid));
+    return d;
 }
 
-static void add_series(struct estimator *e, const struct promql_held *held)
+static void add_series(struct estimator *e, const struct promql_series *s)
 {
-    const struct promql_series *s = &held->series;
     struct promql_task *t = e->task;
     bool has_floats = false;
     for (size_t i = 0; i < s->count && !has_floats; i++) {
         has_floats = promql_has_float(s, i);
     }
     if (s->histograms != NULL) {
-        put_distribution(e, s->labels)->native = held;
+        put_distribution(e, s->labels, s)->native = s;
     }
     struct bytes text = promql_labels_get(s->labels, BOUND_LABEL);
     double bound = 0;
@@ -66,9 +68,9 @@ static void add_series(struct estimator *e, const struct promql_held *held)
             s->labels);
     } else if (has_floats) {
         struct bucket_series *b = sql_take(t->arena, sizeof *b);
-        *b = (struct bucket_series){bound, held};
+        *b = (struct bucket_series){bound, s};
         struct bytes labels = promql_labels_set(t->scratch, s->labels, BOUND_LABEL, bytes_str(""));
-        sql_list_add(t->arena, &put_distribution(e, labels)->buckets, b);
+        sql_list_add(t->arena, &put_distribution(e, labels, s)->buckets, b);
     }
 }
 
@@ -83,13 +85,13 @@ static int compare_bounds(const void *a, const void *b)
 
 /* Reads the cumulative buckets at 'step' into 'levels', and returns their number. Series with
  * numerically equal bounds are summed. */
-static size_t read_levels(struct sql_list buckets, size_t step, struct level *levels)
+static size_t read_levels(struct sql_list buckets, struct promql_grid grid, size_t step, struct level *levels)
 {
     size_t count = 0;
     sql_charge((size_t)buckets.count * SQL_WORK_STEP);
     for (uint32_t i = 0; i < buckets.count; i++) {
         const struct bucket_series *b = buckets.items[i];
-        struct promql_sample sample = promql_held_at(b->series, step);
+        struct promql_sample sample = promql_at_step(b->series, grid, step);
         if (!promql_is_float(sample)) {
             continue;
         }
@@ -215,24 +217,25 @@ static double estimate_native(const struct estimator *e, const struct metric_his
 static void estimate(struct estimator *e, const struct distribution *d)
 {
     struct promql_task *t = e->task;
-    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, e->labels));
+    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, e->labels), d->steps);
     struct level *levels = sql_take(t->scratch, d->buckets.count * sizeof *levels);
     if (d->buckets.count > 1) {
         qsort((void *)d->buckets.items, d->buckets.count, sizeof(void *), compare_bounds);
     }
-    for (size_t step = 0; step < out->count; step++) {
-        size_t count = read_levels(d->buckets, step, levels);
+    for (size_t i = 0; i < out->count; i++) {
+        size_t step = d->steps.first + i;
+        size_t count = read_levels(d->buckets, t->grid, step, levels);
         const struct metric_histogram *h =
-            d->native != NULL ? promql_held_at(d->native, step).histogram : NULL;
+            d->native != NULL ? promql_at_step(d->native, t->grid, step).histogram : NULL;
         if (h != NULL && count > 0) {
             promql_note_metric(t, PROMQL_WARNING, e->input,
                                "vector contains a mix of classic and native histograms", e->labels);
         } else if (h != NULL) {
-            out->values[step] = estimate_native(e, h, step);
+            out->values[i] = estimate_native(e, h, step);
         } else if (count > 0 && e->second != NULL) {
-            out->values[step] = classic_fraction(e->first[step], e->second[step], levels, count);
+            out->values[i] = classic_fraction(e->first[step], e->second[step], levels, count);
         } else if (count > 0) {
-            out->values[step] = classic_quantile(e, e->first[step], levels, count);
+            out->values[i] = classic_quantile(e, e->first[step], levels, count);
         }
     }
     promql_emit(t, out);

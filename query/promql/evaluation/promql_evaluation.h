@@ -3,7 +3,8 @@
  *
  * A node is evaluated for all evaluation times (the grid) at once, and passes one series after
  * another to its parent. A scalar is one series without labels. So a sum of rates holds one series
- * of samples and the sums of its groups, and nothing else.
+ * of samples and the sums of its groups, and nothing else. A series includes only the steps from its
+ * first to its last sample, so a short-lived one takes little time and memory on a long grid.
  *
  *   storage ──► window ──► function ──► aggregation ──► result
  *
@@ -42,7 +43,7 @@ struct promql_evaluator {
 };
 
 struct promql_sink {
-    void (*take)(void *self, const struct promql_series *s); /* borrows 's', which may be empty */
+    void (*take)(void *self, const struct promql_series *s); /* borrows 's', which has a sample */
     void *self;
 };
 
@@ -58,23 +59,24 @@ struct promql_task {
 
 /* Evaluates a scalar or a vector on the task's grid. */
 void promql_each(struct promql_task *t, const struct promql_node *n, struct promql_sink sink);
-/* Evaluates 'n' and returns all its series as a list of struct promql_held in the task's arena. */
+/* Evaluates 'n' and returns all its series as a list of struct promql_series in the task's arena. */
 struct sql_list promql_collect(struct promql_task *t, const struct promql_node *n);
 const double *promql_scalar(struct promql_task *t, const struct promql_node *n);
 
-/* Allocates an empty output series on the task's grid, in its scratch arena. */
-static inline struct promql_series *promql_begin(struct promql_task *t, struct bytes labels)
+/* Allocates an empty output series for some steps of the task's grid, in its scratch arena. */
+static inline struct promql_series *promql_begin(struct promql_task *t, struct bytes labels,
+                                                 struct promql_steps steps)
 {
-    return promql_series_new(t->scratch, labels, t->grid);
+    return promql_series_new(t->scratch, labels, promql_grid_part(t->grid, steps));
 }
 
-static inline void promql_emit(struct promql_task *t, const struct promql_series *s)
+static inline struct promql_series *promql_begin_scalar(struct promql_task *t)
 {
-    PROMQL_ASSERT(t->arena->context, t->node->type == PROMQL_MATRIX || s->count == t->grid.count);
-    VERIFY(promql_labels_are_sorted(s->labels));
-    VERIFY(promql_series_times_rise(s));
-    t->sink.take(t->sink.self, s);
+    return promql_series_new(t->scratch, (struct bytes){0}, t->grid);
 }
+
+/* Passes a series on the task's grid to the sink, unless it has no sample. */
+void promql_emit(struct promql_task *t, const struct promql_series *s);
 
 /* Adds a warning or info message to the response. Duplicates are dropped. */
 void promql_note(struct promql_task *t, enum promql_level level, const struct promql_node *at,
@@ -103,7 +105,6 @@ struct promql_window {
     int64_t end_ms;
     int64_t time_ms;  /* the evaluation time */
     double parameter; /* the scalar argument of the function */
-    bool only_rises;  /* no float is less than the one before it; false may mean unknown */
 };
 
 /* Returns the end of the window at 'step' in ms, after applying @ and offset. */
@@ -124,6 +125,45 @@ void promql_each_time(struct promql_task *t, const struct promql_node *selector,
 void promql_run_range(struct promql_task *t);
 /* Runs a range function, calling its 'over' callback for each window. */
 void promql_run_over_time(struct promql_task *t);
+
+/* --- promql_sliding.c: all windows of a float series at once --- */
+
+/* The samples from index 'first' up to 'end', which is excluded. */
+struct promql_bounds {
+    size_t first;
+    size_t end;
+};
+
+/* The argument of a function's 'slide', whose time must not grow with the overlap of the windows.
+ * The arrays have an item for each step of the task's grid. */
+struct promql_sliding {
+    struct promql_window all;           /* the whole series, without histograms */
+    const struct promql_bounds *bounds; /* they only move forward, and may be empty */
+    const double *parameters;           /* the scalar argument; NULL: there is none */
+    double *results;                    /* missing samples at first */
+    size_t count;
+};
+
+/* Describes a summary of consecutive samples, which can be joined with that of the next ones. */
+struct promql_reducer {
+    size_t size;
+    /* The bounds are not empty. */
+    void (*summarize)(const struct promql_sliding *s, struct promql_bounds b, void *out);
+    void (*join)(const struct promql_sliding *s, void *earlier, const void *later);
+    double (*conclude)(const struct promql_sliding *s, const void *summary, size_t step);
+};
+
+const struct promql_bounds *promql_find_bounds(const struct promql_window *all);
+/* Sets the result of each window that has samples. */
+void promql_reduce(const struct promql_sliding *s, const struct promql_reducer *r);
+/* The 'over' of a function that takes only floats and has a 'slide'. */
+struct promql_sample promql_over_floats(const struct promql_window *w);
+
+void promql_slide_variance(const struct promql_sliding *s);   /* promql_moments.c */
+void promql_slide_regression(const struct promql_sliding *s); /* promql_moments.c */
+void promql_slide_quantile(const struct promql_sliding *s);   /* promql_quantiles.c */
+/* promql_quantiles.c; it reorders 'values'. */
+double promql_quantile_of(double q, double *values, size_t count);
 
 /* --- promql_past.c: steps that reach into history --- */
 
@@ -161,18 +201,16 @@ double promql_divisor_of(const struct promql_window *w); /* the seconds of a rat
 /* Returns the change over two or more histograms. Warns and returns NULL if there is none. */
 struct metric_histogram *promql_change_of_histograms(const struct promql_window *w);
 
-/* Fast path that computes promql_over_change() for every step of 'out' in one loop. 'all' holds a
- * complete float series, and its range has no @, anchored or smoothed modifier. Returns false and
- * does nothing if a counter has a reset. */
-bool promql_slide_changes(const struct promql_window *all, struct promql_series *out);
 enum promql_rate_variant { PROMQL_PER_RANGE, PROMQL_PER_SECOND };
 
 /* rate(), increase() and delta(). */
 struct promql_sample promql_over_change(const struct promql_window *w);
+void promql_slide_change(const struct promql_sliding *s);
 /* irate() and idelta(). */
 struct promql_sample promql_over_last_change(const struct promql_window *w);
 struct promql_sample promql_over_resets(const struct promql_window *w);
 struct promql_sample promql_over_changes(const struct promql_window *w);
+void promql_slide_events(const struct promql_sliding *s); /* resets() and changes() */
 /* Interpolates the value at 'time_ms' between sample 'i' and the next. A counter that decreases is
  * assumed to have restarted at zero. */
 struct promql_sample promql_interpolate(const struct promql_window *w, size_t i, int64_t time_ms,
@@ -218,13 +256,11 @@ void promql_merge_floats(const struct promql_task *t, struct promql_accumulator 
  * metric name for warnings. */
 struct promql_sample promql_conclude(struct promql_task *t, const struct promql_accumulator *a,
                                      struct bytes labels);
-double promql_quantile_of(double q, double *values, size_t count); /* sorts 'values' in place */
 
 struct promql_sample promql_over_first(const struct promql_window *w); /* promql_functions.c */
 struct promql_sample promql_over_last(const struct promql_window *w);  /* promql_functions.c */
 struct promql_sample promql_over_statistic(const struct promql_window *w);
-struct promql_sample promql_over_quantile(const struct promql_window *w);
-struct promql_sample promql_over_regression(const struct promql_window *w);
+void promql_slide_statistic(const struct promql_sliding *s); /* SUM, AVG, MIN and MAX */
 
 /* --- the other kinds of nodes --- */
 

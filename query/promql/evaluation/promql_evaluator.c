@@ -59,9 +59,20 @@ static struct sql_list list_notes(const struct promql_evaluator *e, enum promql_
 
 /* --- nodes --- */
 
+void promql_emit(struct promql_task *t, const struct promql_series *s)
+{
+    PROMQL_ASSERT(t->arena->context,
+                  s->times >= t->grid.times && s->times + s->count <= t->grid.times + t->grid.count);
+    VERIFY(promql_labels_are_sorted(s->labels));
+    const struct promql_series part = promql_series_trim(s);
+    if (part.count > 0) {
+        t->sink.take(t->sink.self, &part);
+    }
+}
+
 static void run_number(struct promql_task *t)
 {
-    struct promql_series *s = promql_begin(t, (struct bytes){0});
+    struct promql_series *s = promql_begin_scalar(t);
     for (size_t i = 0; i < s->count; i++) {
         s->values[i] = t->node->number;
     }
@@ -107,10 +118,16 @@ static bool may_repeat_labels(const struct promql_node *n)
            (!has_one_name && (flags & (PROMQL_AGGREGATES | PROMQL_KEEPS_NAME)) == 0);
 }
 
-static void merge_series(void *vector, const struct promql_series *s)
+struct collection {
+    struct promql_grid grid;
+    struct promql_map by_labels;
+};
+
+static void merge_series(void *collection, const struct promql_series *s)
 {
-    if (!promql_series_merge(vector, s)) {
-        promql_fail(((struct promql_map *)vector)->arena->context, SQLSTATE_CARDINALITY_VIOLATION,
+    struct collection *c = collection;
+    if (!promql_series_merge(&c->by_labels, s, c->grid)) {
+        promql_fail(c->by_labels.arena->context, SQLSTATE_CARDINALITY_VIOLATION,
                     "vector cannot contain metrics with the same labelset");
     }
 }
@@ -118,11 +135,13 @@ static void merge_series(void *vector, const struct promql_series *s)
 static struct sql_list collect_in(struct sql_arena *a, const struct promql_task *t,
                                   const struct promql_node *n)
 {
-    struct promql_map vector = {.arena = a};
-    run_node(t, n, (struct promql_sink){merge_series, &vector});
+    struct collection c = {t->grid, {.arena = a}};
+    run_node(t, n, (struct promql_sink){merge_series, &c});
     struct sql_list list = {0};
-    for (uint32_t i = 0; i < vector.entries.count; i++) {
-        sql_list_add(a, &list, promql_map_at(&vector, i)->value);
+    for (uint32_t i = 0; i < c.by_labels.entries.count; i++) {
+        struct promql_series *s = promql_map_at(&c.by_labels, i)->value;
+        *s = promql_series_trim(s);
+        sql_list_add(a, &list, s);
     }
     return list;
 }
@@ -152,13 +171,12 @@ void promql_each(struct promql_task *t, const struct promql_node *n, struct prom
         return;
     }
     struct sql_arena arena = {.context = t->arena->context};
-    struct sql_arena scratch = {.context = arena.context};
     struct sql_list list = collect_in(&arena, t, n);
     for (uint32_t i = 0; i < list.count; i++) {
-        hand_over(&h, promql_held_spread(&scratch, list.items[i], t->grid));
-        sql_arena_reset(&scratch);
+        const struct promql_series *s = list.items[i];
+        sql_charge(s->count * SQL_WORK_STEP);
+        hand_over(&h, s);
     }
-    sql_arena_deinit(&scratch);
     sql_arena_deinit(&arena);
 }
 
@@ -166,7 +184,9 @@ const double *promql_scalar(struct promql_task *t, const struct promql_node *n)
 {
     struct sql_list list = promql_collect(t, n);
     PROMQL_ASSERT(t->arena->context, list.count == 1);
-    return promql_held_spread(t->arena, list.items[0], t->grid)->values;
+    struct promql_series *s = list.items[0];
+    promql_series_cover(t->arena, s, (struct promql_steps){0, t->grid.count}, t->grid);
+    return s->values;
 }
 
 const double *promql_quantiles(struct promql_task *t, const struct promql_node *n)
@@ -207,7 +227,7 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
         run_node(&top, root, (struct promql_sink){keep_range, &ranges});
         result.series = ranges.list;
     } else if (root->type != PROMQL_STRING) {
-        result.series = promql_collect(&top, root); /* each item begins with its series */
+        result.series = promql_collect(&top, root);
     }
     if (request->step_ms > 0) {
         result.type = PROMQL_MATRIX;

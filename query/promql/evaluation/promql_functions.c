@@ -28,10 +28,11 @@ static void map_series(void *mapping, const struct promql_series *s)
 {
     const struct mapping *m = mapping;
     struct promql_task *t = m->task;
-    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, s->labels));
+    struct promql_steps steps = promql_steps_of(s, t->grid);
+    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, s->labels), steps);
     for (size_t i = 0; i < s->count; i++) {
         if (m->takes_histograms ? promql_has(s, i) : promql_has_float(s, i)) {
-            promql_set(t->scratch, out, i, m->map(m, promql_at(s, i), i));
+            promql_set(t->scratch, out, i, m->map(m, promql_at(s, i), steps.first + i));
         }
     }
     promql_emit(t, out);
@@ -39,7 +40,7 @@ static void map_series(void *mapping, const struct promql_series *s)
 
 static struct promql_series *make_times(struct promql_task *t)
 {
-    struct promql_series *s = promql_begin(t, (struct bytes){0});
+    struct promql_series *s = promql_begin_scalar(t);
     for (size_t i = 0; i < s->count; i++) {
         s->values[i] = (double)s->times[i] / 1000;
     }
@@ -224,7 +225,7 @@ static void run_vector(struct promql_task *t)
 
 static void run_pi(struct promql_task *t)
 {
-    struct promql_series *s = promql_begin(t, (struct bytes){0});
+    struct promql_series *s = promql_begin_scalar(t);
     for (size_t i = 0; i < s->count; i++) {
         s->values[i] = M_PI;
     }
@@ -234,9 +235,10 @@ static void run_pi(struct promql_task *t)
 static void take_scalar(void *scalar, const struct promql_series *s)
 {
     struct promql_series *out = scalar;
+    size_t first = (size_t)(s->times - out->times);
     for (size_t i = 0; i < s->count; i++) {
         if (promql_has_float(s, i)) {
-            out->values[i] = promql_has(out, i) ? NAN : s->values[i];
+            out->values[first + i] = promql_has(out, first + i) ? NAN : s->values[i];
         }
     }
 }
@@ -275,6 +277,7 @@ enum {
 #define DATE(name, field) {name, "vv", run_date, .optional_count = 1, .variant = (field)}
 #define OVER(name, function, ...)                                                                  \
     {name, "vm", promql_run_over_time, .over = (function), .flags = __VA_ARGS__}
+#define SLIDE(name, function, slider, ...) OVER(name, function, __VA_ARGS__, .slide = (slider))
 #define AGGREGATE(name, statistic)                                                                 \
     {name, "vv", promql_run_aggregate, PROMQL_AGGREGATES, .variant = (statistic)}
 
@@ -292,24 +295,24 @@ static const struct promql_function functions[] = {
     {"topk", "vnv", promql_run_top, PROMQL_AGGREGATES | SORTS, .variant = 1},
     {"bottomk", "vnv", promql_run_top, PROMQL_AGGREGATES | SORTS, .variant = -1},
 
-    OVER("rate", promql_over_change, PROMQL_COUNTER | FRAMED, .variant = PROMQL_PER_SECOND),
-    OVER("increase", promql_over_change, PROMQL_COUNTER | FRAMED),
-    OVER("delta", promql_over_change, FRAMED),
+    SLIDE("rate", promql_over_change, promql_slide_change, PROMQL_COUNTER | FRAMED, .variant = PROMQL_PER_SECOND),
+    SLIDE("increase", promql_over_change, promql_slide_change, PROMQL_COUNTER | FRAMED),
+    SLIDE("delta", promql_over_change, promql_slide_change, FRAMED),
     OVER("irate", promql_over_last_change, PROMQL_COUNTER),
     OVER("idelta", promql_over_last_change, 0),
-    OVER("resets", promql_over_resets, PROMQL_TAKES_ANCHORED),
-    OVER("changes", promql_over_changes, PROMQL_TAKES_ANCHORED),
-    OVER("deriv", promql_over_regression, FLOATS),
-    {"predict_linear", "vmn", promql_run_over_time, FLOATS, .over = promql_over_regression},
-    OVER("sum_over_time", promql_over_statistic, 0, .variant = PROMQL_SUM),
-    OVER("avg_over_time", promql_over_statistic, 0, .variant = PROMQL_AVG),
-    OVER("min_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_MIN),
-    OVER("max_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_MAX),
+    SLIDE("resets", promql_over_resets, promql_slide_events, PROMQL_TAKES_ANCHORED),
+    SLIDE("changes", promql_over_changes, promql_slide_events, PROMQL_TAKES_ANCHORED),
+    SLIDE("deriv", promql_over_floats, promql_slide_regression, FLOATS),
+    {"predict_linear", "vmn", promql_run_over_time, FLOATS, .over = promql_over_floats, .slide = promql_slide_regression},
+    SLIDE("sum_over_time", promql_over_statistic, promql_slide_statistic, 0, .variant = PROMQL_SUM),
+    SLIDE("avg_over_time", promql_over_statistic, promql_slide_statistic, 0, .variant = PROMQL_AVG),
+    SLIDE("min_over_time", promql_over_statistic, promql_slide_statistic, FLOATS, .variant = PROMQL_MIN),
+    SLIDE("max_over_time", promql_over_statistic, promql_slide_statistic, FLOATS, .variant = PROMQL_MAX),
     OVER("count_over_time", promql_over_statistic, 0, .variant = PROMQL_COUNT),
     OVER("present_over_time", promql_over_statistic, 0, .variant = PROMQL_GROUP),
-    OVER("stddev_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_STDDEV),
-    OVER("stdvar_over_time", promql_over_statistic, FLOATS, .variant = PROMQL_STDVAR),
-    {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_quantile},
+    SLIDE("stddev_over_time", promql_over_floats, promql_slide_variance, FLOATS, .variant = PROMQL_STDDEV),
+    SLIDE("stdvar_over_time", promql_over_floats, promql_slide_variance, FLOATS, .variant = PROMQL_STDVAR),
+    {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_floats, .slide = promql_slide_quantile},
     OVER("first_over_time", promql_over_first, PROMQL_KEEPS_NAME),
     OVER("last_over_time", promql_over_last, PROMQL_KEEPS_NAME),
     /* A MetricsQL function, which vmalert uses to restore its alerts. */

@@ -5,7 +5,7 @@
 
 /* The series of the collected side that have the same matching labels. */
 struct group {
-    struct sql_list members; /* struct promql_held */
+    struct sql_list members; /* struct promql_series */
     /* A bool per step: the group has a sample or a match; for one-to-one matching and the set
      * operators. */
     struct promql_strip used;
@@ -52,13 +52,10 @@ static bool is_used_at(const struct group *g, size_t step)
 static void mark_series(void *matcher, const struct promql_series *s)
 {
     struct matcher *m = matcher;
-    struct promql_steps steps = promql_steps_of(s);
-    if (steps.count == 0) {
-        return;
-    }
+    struct promql_steps steps = promql_steps_of(s, m->task->grid);
     bool *is_used = used_at(m->task, put_group(m, s->labels)->value, steps);
     for (size_t i = 0; i < steps.count; i++) {
-        is_used[i] |= promql_has(s, steps.first + i);
+        is_used[i] |= promql_has(s, i);
     }
     if (m->task->node->op->name[0] == 'o') {
         promql_emit(m->task, s);
@@ -71,9 +68,10 @@ static void filter_series(void *matcher, const struct promql_series *s)
     struct promql_task *t = m->task;
     const struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
     bool needs_match = t->node->op->name[0] == 'a';
-    struct promql_series *out = promql_begin(t, s->labels);
+    struct promql_steps steps = promql_steps_of(s, t->grid);
+    struct promql_series *out = promql_begin(t, s->labels, steps);
     for (size_t i = 0; i < s->count; i++) {
-        if ((g != NULL && is_used_at(g, i)) == needs_match) {
+        if ((g != NULL && is_used_at(g, steps.first + i)) == needs_match) {
             promql_set(t->scratch, out, i, promql_at(s, i));
         }
     }
@@ -96,13 +94,13 @@ static void collect_side(struct matcher *m, const struct promql_node *side)
     struct sql_list all = promql_collect(t, side);
     m->ambiguous = sql_new(t->arena, t->grid.count, sizeof(void *));
     for (uint32_t k = 0; k < all.count; k++) {
-        struct promql_held *held = all.items[k];
-        const struct promql_series *s = &held->series;
+        struct promql_series *s = all.items[k];
+        struct promql_steps steps = promql_steps_of(s, t->grid);
         const struct promql_entry *entry = put_group(m, s->labels);
         struct group *g = entry->value;
-        sql_list_add(t->arena, &g->members, held);
-        bool *is_used = used_at(t, g, (struct promql_steps){held->first, s->count});
-        const struct promql_entry **ambiguous = m->ambiguous + held->first;
+        sql_list_add(t->arena, &g->members, s);
+        bool *is_used = used_at(t, g, steps);
+        const struct promql_entry **ambiguous = m->ambiguous + steps.first;
         for (size_t i = 0; i < s->count; i++) {
             ambiguous[i] = is_used[i] && promql_has(s, i) ? entry : ambiguous[i];
             is_used[i] |= promql_has(s, i);
@@ -121,9 +119,9 @@ static _Noreturn void refuse_ambiguous(const struct matcher *m, size_t step)
     const struct group *g = m->ambiguous[step]->value;
     struct bytes both[2] = {0};
     for (uint32_t i = 0, count = 0; i < g->members.count && count < 2; i++) {
-        const struct promql_held *s = g->members.items[i];
-        if (!metric_value_is_stale(promql_held_at(s, step).value)) {
-            both[count++] = s->series.labels;
+        const struct promql_series *s = g->members.items[i];
+        if (!metric_value_is_stale(promql_at_step(s, t->grid, step).value)) {
+            both[count++] = s->labels;
         }
     }
     bool is_reversed = promql_labels_compare(both[0], both[1]) > 0;
@@ -153,15 +151,14 @@ static struct bytes result_labels(struct promql_task *t, struct bytes many, stru
     return many;
 }
 
-static void join_pair(struct promql_task *t, struct group *g, const struct promql_series *all,
-                      const struct promql_held *held)
+/* Both series include the same steps. */
+static void join_pair(struct promql_task *t, struct group *g, const struct promql_series *many,
+                      const struct promql_series *one)
 {
-    const struct promql_series *one = &held->series;
-    const struct promql_series part = promql_series_part(all, held->first, one->count);
-    const struct promql_series *many = &part;
-    bool *is_used = used_at(t, g, (struct promql_steps){held->first, one->count});
+    struct promql_steps steps = promql_steps_of(one, t->grid);
+    bool *is_used = used_at(t, g, steps);
     int side = t->node->many_side;
-    struct promql_series *out = promql_begin(t, result_labels(t, many->labels, one->labels));
+    struct promql_series *out = promql_begin(t, result_labels(t, many->labels, one->labels), steps);
     for (size_t i = 0; i < one->count; i++) {
         if (!promql_has(many, i) || !promql_has(one, i)) {
             continue;
@@ -172,26 +169,45 @@ static void join_pair(struct promql_task *t, struct group *g, const struct promq
                         "(group_left/group_right)");
         }
         is_used[i] = true;
-        promql_set(t->scratch, out, held->first + i,
+        promql_set(t->scratch, out, i,
                    side > 0 ? promql_apply(t, promql_at(one, i), promql_at(many, i))
                             : promql_apply(t, promql_at(many, i), promql_at(one, i)));
     }
     promql_emit(t, out);
 }
 
+/* Returns the part of 's' whose steps 'other' includes too. The two must overlap. */
+static struct promql_series overlap_of(const struct promql_series *s,
+                                       const struct promql_series *other)
+{
+    size_t first = other->times > s->times ? (size_t)(other->times - s->times) : 0;
+    size_t end = (size_t)(other->times + other->count - s->times);
+    return promql_series_part(s, first, (end < s->count ? end : s->count) - first);
+}
+
 static void join_series(void *matcher, const struct promql_series *s)
 {
     struct matcher *m = matcher;
     struct promql_task *t = m->task;
+    size_t first = promql_steps_of(s, t->grid).first;
     for (size_t i = 0; i < s->count; i++) {
-        if (m->ambiguous[i] != NULL && promql_has(s, i)) {
-            refuse_ambiguous(m, i);
+        if (m->ambiguous[first + i] != NULL && promql_has(s, i)) {
+            refuse_ambiguous(m, first + i);
         }
     }
     struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
-    for (uint32_t i = 0; g != NULL && i < g->members.count; i++) {
-        join_pair(t, g, s, g->members.items[i]);
-        sql_arena_reset(t->scratch);
+    if (g == NULL) {
+        return;
+    }
+    sql_charge((size_t)g->members.count * SQL_WORK_STEP);
+    for (uint32_t i = 0; i < g->members.count; i++) {
+        const struct promql_series *member = g->members.items[i];
+        if (member->times < s->times + s->count && s->times < member->times + member->count) {
+            const struct promql_series many = overlap_of(s, member);
+            const struct promql_series one = overlap_of(member, s);
+            join_pair(t, g, &many, &one);
+            sql_arena_reset(t->scratch);
+        }
     }
 }
 

@@ -149,13 +149,14 @@ static void apply_scalar(void *with_scalar, const struct promql_series *s)
 {
     const struct with_scalar *w = with_scalar;
     struct promql_task *t = w->task;
-    struct promql_series *out = promql_begin(t, s->labels);
+    struct promql_steps steps = promql_steps_of(s, t->grid);
+    struct promql_series *out = promql_begin(t, s->labels, steps);
     if (t->node->op->class == PROMQL_ARITHMETIC || t->node->returns_bool) {
         out->labels = promql_labels_drop_name(t->scratch, s->labels);
     }
     for (size_t i = 0; i < s->count; i++) {
         if (promql_has(s, i)) {
-            struct promql_sample scalar = promql_float(w->values[i]);
+            struct promql_sample scalar = promql_float(w->values[steps.first + i]);
             promql_set(t->scratch, out, i,
                        w->is_left ? promql_apply(t, scalar, promql_at(s, i))
                                   : promql_apply(t, promql_at(s, i), scalar));

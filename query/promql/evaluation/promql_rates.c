@@ -83,7 +83,7 @@ static double change_of_floats(const struct promql_window *w)
 {
     const double *values = w->samples.values;
     double change = values[w->samples.count - 1] - values[0];
-    for (size_t i = 1; !w->only_rises && is_for_counters(w) && i < w->samples.count; i++) {
+    for (size_t i = 1; is_for_counters(w) && i < w->samples.count; i++) {
         change += values[i] < values[i - 1] ? values[i - 1] : 0;
     }
     return change;
@@ -173,35 +173,58 @@ double promql_divisor_of(const struct promql_window *w)
                                                                  : 1;
 }
 
-bool promql_slide_changes(const struct promql_window *all, struct promql_series *out)
+/* Lists the samples of a counter that are less than the one before them, and then SIZE_MAX. */
+static const size_t *list_resets(const struct promql_window *all)
 {
-    const int64_t *times = all->samples.times;
     const double *values = all->samples.values;
-    size_t count = all->samples.count;
-    bool is_counter = is_for_counters(all);
-    for (size_t i = 1; is_counter && i < count; i++) {
+    size_t end = is_for_counters(all) ? all->samples.count : 0;
+    size_t count = 0;
+    for (size_t i = 1; i < end; i++) {
+        count += values[i] < values[i - 1];
+    }
+    size_t *resets = sql_take(all->task->scratch, (count + 1) * sizeof *resets);
+    for (size_t i = 1, n = 0; n < count; i++) {
         if (values[i] < values[i - 1]) {
-            return false;
+            resets[n++] = i;
         }
     }
+    resets[count] = SIZE_MAX;
+    return resets;
+}
+
+void promql_slide_change(const struct promql_sliding *s)
+{
+    const struct promql_window *all = &s->all;
+    const int64_t *times = all->samples.times;
+    const double *values = all->samples.values;
+    const size_t *resets = list_resets(all);
+    bool is_counter = is_for_counters(all);
     double seconds = promql_divisor_of(all);
-    for (size_t step = 0, first = 0, end = 0; step < out->count; step++) {
-        int64_t end_ms = out->times[step] - all->node->offset_ms;
-        int64_t start_ms = end_ms - all->node->range_ms;
-        first = promql_skip_until(&all->samples, first, start_ms);
-        end = promql_skip_until(&all->samples, end, end_ms);
+    for (size_t step = 0; step < s->count; step++) {
+        size_t first = s->bounds[step].first;
+        size_t end = s->bounds[step].end;
         if (end < first + 2) {
             continue;
         }
         double change = values[end - 1] - values[first];
+        while (*resets <= first) {
+            resets++;
+        }
+        size_t reset_count = 0;
+        while (resets[reset_count] < end) {
+            change += values[resets[reset_count++] - 1];
+        }
+        if (reset_count > 0) {
+            sql_charge(reset_count * 4);
+        }
         if (change != 0) {
+            int64_t end_ms = promql_end_at(all->task, all->node, step);
             struct reach r = reach_of((struct promql_period){times[first], times[end - 1]},
-                                      (double)(end - first - 1), start_ms, end_ms);
+                                      (double)(end - first - 1), end_ms - all->node->range_ms, end_ms);
             change *= extend(r, is_counter, values[first], change) / seconds;
         }
-        out->values[step] = promql_float(change).value;
+        s->results[step] = change;
     }
-    return true;
 }
 
 struct promql_sample promql_over_change(const struct promql_window *w)
@@ -263,6 +286,29 @@ struct promql_sample promql_over_last_change(const struct promql_window *w)
 
 /* --- resets() and changes() --- */
 
+static inline bool differ(double x, double y)
+{
+    return x != y && !(isnan(x) && isnan(y));
+}
+
+void promql_slide_events(const struct promql_sliding *s)
+{
+    const struct promql_series *all = &s->all.samples;
+    bool counts_resets = s->all.task->node->function->over == promql_over_resets;
+    size_t *totals = sql_new(s->all.task->scratch, all->count, sizeof *totals);
+    for (size_t i = 1, total = 0; i < all->count; i++) {
+        total += counts_resets ? all->values[i] < all->values[i - 1]
+                               : differ(all->values[i], all->values[i - 1]);
+        totals[i] = total;
+    }
+    for (size_t step = 0; step < s->count; step++) {
+        struct promql_bounds b = s->bounds[step];
+        if (b.first < b.end) {
+            s->results[step] = (double)(totals[b.end - 1] - totals[b.first]);
+        }
+    }
+}
+
 struct promql_sample promql_over_resets(const struct promql_window *w)
 {
     double count = 0;
@@ -290,7 +336,7 @@ struct promql_sample promql_over_changes(const struct promql_window *w)
             count += !promql_histogram_equal(x.histogram, y.histogram);
         } else {
             count += x.histogram != y.histogram ||
-                     (x.value != y.value && !(isnan(x.value) && isnan(y.value)));
+                     differ(x.value, y.value);
         }
     }
     return promql_float(count);

@@ -152,8 +152,9 @@ static struct bytes labels_of_selector(struct promql_task *t, const struct promq
 static void clear_present(void *absent, const struct promql_series *s)
 {
     struct promql_series *out = absent;
+    double *values = out->values + (s->times - out->times);
     for (size_t i = 0; i < s->count; i++) {
-        out->values[i] = promql_has(s, i) ? PROMQL_NONE.value : out->values[i];
+        values[i] = promql_has(s, i) ? PROMQL_NONE.value : values[i];
     }
 }
 

@@ -31,16 +31,23 @@ struct division {
     struct slice *failed; /* the first slice that failed */
 };
 
+static bool is_constant(const struct promql_node *n)
+{
+    return n->kind == PROMQL_NUMBER || (n->kind == PROMQL_BINARY && is_constant(promql_arg(n, 0)) &&
+                                        is_constant(promql_arg(n, 1)));
+}
+
 /* Returns the selector under 'n' if each output series depends on only one of its series, so that
  * the work can be split. Otherwise returns NULL. */
 static const struct promql_node *find_selector(const struct promql_node *n)
 {
-    while (n->kind == PROMQL_BINARY &&
-           (promql_arg(n, 0)->kind == PROMQL_NUMBER || promql_arg(n, 1)->kind == PROMQL_NUMBER)) {
-        n = promql_arg(n, promql_arg(n, 0)->kind == PROMQL_NUMBER ? 1 : 0);
-    }
-    if (n->kind == PROMQL_CALL && n->function->run == promql_run_over_time && n->args.count == 1) {
-        n = promql_arg(n, 0);
+    while (n->kind == PROMQL_BINARY ||
+           (n->kind == PROMQL_CALL && n->function->run == promql_run_over_time)) {
+        size_t input = promql_arg(n, 0)->type == PROMQL_SCALAR ? 1 : 0;
+        if (n->args.count > 1 && !is_constant(promql_arg(n, 1 - input))) {
+            return NULL;
+        }
+        n = promql_arg(n, input);
     }
     return n->kind == PROMQL_SELECTOR && n->has_one_name ? n : NULL;
 }

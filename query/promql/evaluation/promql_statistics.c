@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sums, means, extremes, variances, quantiles and regressions of samples. Sums use compensated
+/* Sums, means, extremes and variances of samples. Sums use compensated
  * (Kahan) summation, so that the order of the samples hardly matters. */
-#include <stdlib.h>
-
 #include "promql/evaluation/promql_evaluation.h"
 
 /* The sum of a mean is multiplied by this factor once it would overflow. Scaling by a power of two
@@ -295,91 +293,66 @@ static bool sum_quickly(const struct promql_series *s, struct promql_accumulator
     return true;
 }
 
+/* Returns the greatest value if 'sign' is 1, and the least if it is -1. NaN counts only if all are. */
+static double extreme_of(const struct promql_series *s, double sign)
+{
+    size_t i = 0;
+    while (i + 1 < s->count && isnan(s->values[i])) {
+        i++;
+    }
+    double greatest = s->values[i] * sign;
+    for (i++; i < s->count; i++) {
+        double value = s->values[i] * sign;
+        greatest = value > greatest ? value : greatest;
+    }
+    return greatest * sign;
+}
+
+static void summarize_floats(const struct promql_sliding *s, struct promql_bounds b, void *out)
+{
+    enum promql_statistic statistic = statistic_of(s->all.task);
+    const struct promql_series part = {.count = b.end - b.first,
+                                       .values = s->all.samples.values + b.first};
+    struct promql_accumulator *a = out;
+    *a = (struct promql_accumulator){0};
+    if (statistic == PROMQL_MIN || statistic == PROMQL_MAX) {
+        a->count = (double)part.count;
+        a->value = extreme_of(&part, statistic == PROMQL_MAX ? 1 : -1);
+    } else if (!sum_quickly(&part, a)) {
+        for (size_t i = 0; i < part.count; i++) {
+            add_float(statistic, a, part.values[i]);
+        }
+    }
+}
+
+static void join_floats(const struct promql_sliding *s, void *earlier, const void *later)
+{
+    merge_floats(statistic_of(s->all.task), earlier, later);
+}
+
+static double conclude_window(const struct promql_sliding *s, const void *summary, size_t step)
+{
+    (void)step;
+    return conclude_floats(statistic_of(s->all.task), summary);
+}
+
+void promql_slide_statistic(const struct promql_sliding *s)
+{
+    static const struct promql_reducer reducer = {sizeof(struct promql_accumulator),
+                                                  summarize_floats, join_floats, conclude_window};
+    promql_reduce(s, &reducer);
+}
+
 struct promql_sample promql_over_statistic(const struct promql_window *w)
 {
     struct promql_accumulator a = {0};
     enum promql_statistic statistic = statistic_of(w->task);
     if (statistic == PROMQL_COUNT || statistic == PROMQL_GROUP) {
         a.count = (double)w->samples.count;
-    } else if (w->histogram_count == 0) {
-        bool is_done =
-            (statistic == PROMQL_SUM || statistic == PROMQL_AVG) && sum_quickly(&w->samples, &a);
-        for (size_t i = 0; !is_done && i < w->samples.count; i++) {
-            add_float(statistic, &a, w->samples.values[i]);
-        }
     } else {
         for (size_t i = 0; i < w->samples.count; i++) {
             promql_accumulate(w->task, w->task->scratch, &a, promql_at(&w->samples, i));
         }
     }
     return promql_conclude(w->task, &a, w->samples.labels);
-}
-
-/* --- quantiles --- */
-
-/* NaN sorts first. */
-static int compare_floats(const void *a, const void *b)
-{
-    double x = *(const double *)a;
-    double y = *(const double *)b;
-    if (isnan(x) || isnan(y)) {
-        return !isnan(x) - !isnan(y);
-    }
-    return (x > y) - (x < y);
-}
-
-double promql_quantile_of(double q, double *values, size_t count)
-{
-    if (!(q >= 0 && q <= 1)) {
-        return isnan(q) ? NAN : copysign(INFINITY, q);
-    }
-    sql_charge(count * 8 * SQL_WORK_STEP);
-    qsort(values, count, sizeof *values, compare_floats);
-    double rank = q * (double)(count - 1);
-    size_t lower = (size_t)rank;
-    double weight = rank - (double)lower;
-    if (weight == 0) {
-        return values[lower]; /* do not interpolate: an infinite neighbor times 0 would give NaN */
-    }
-    return (values[lower] * (1 - weight)) + (values[lower + 1] * weight);
-}
-
-struct promql_sample promql_over_quantile(const struct promql_window *w)
-{
-    size_t count = w->samples.count;
-    double *values = sql_take(w->task->scratch, count * sizeof *values);
-    memcpy(values, w->samples.values, count * sizeof *values);
-    return promql_float(promql_quantile_of(w->parameter, values, count));
-}
-
-/* --- deriv(), and predict_linear(), which has a second argument --- */
-
-struct promql_sample promql_over_regression(const struct promql_window *w)
-{
-    const struct promql_series *s = &w->samples;
-    if (s->count < 2) {
-        return PROMQL_NONE;
-    }
-    bool predicts = w->task->node->args.count > 1;
-    /* Times relative to a nearby origin lose less precision. */
-    int64_t origin_ms = predicts ? w->time_ms : s->times[0];
-    struct promql_accumulator x = {0};
-    struct promql_accumulator y = {0};
-    struct promql_accumulator xy = {0};
-    struct promql_accumulator xx = {0};
-    bool is_constant = isfinite(s->values[0]);
-    for (size_t i = 0; i < s->count; i++) {
-        double seconds = (double)(s->times[i] - origin_ms) / 1000;
-        is_constant &= s->values[i] == s->values[0];
-        add_exactly(&x, seconds);
-        add_exactly(&y, s->values[i]);
-        add_exactly(&xy, seconds * s->values[i]);
-        add_exactly(&xx, seconds * seconds);
-    }
-    double n = (double)s->count;
-    double slope = is_constant ? 0
-                               : (total_of(&xy) - (total_of(&x) * total_of(&y) / n)) /
-                                     (total_of(&xx) - (total_of(&x) * total_of(&x) / n));
-    double intercept = is_constant ? s->values[0] : (total_of(&y) / n) - (slope * total_of(&x) / n);
-    return promql_float(predicts ? (slope * w->parameter) + intercept : slope);
 }

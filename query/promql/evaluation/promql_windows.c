@@ -9,6 +9,7 @@ struct slider {
     const struct promql_node *node; /* the selector or subquery */
     struct promql_sink output;
     void (*slide)(struct slider *s, const struct promql_series *samples);
+    struct promql_task near; /* the task, with only the steps that can see the current series */
     const double *parameters; /* the function's scalar argument at each step; may be NULL */
     bool gives_times;
     struct promql_history history;
@@ -107,6 +108,39 @@ static bool drops_stale_markers(const struct slider *s)
     return s->node->type == PROMQL_MATRIX || s->node->edges == PROMQL_SMOOTHED;
 }
 
+/* Returns the number of steps whose window ends before 'time_ms'. */
+static size_t count_steps_before(const struct slider *s, int64_t time_ms)
+{
+    size_t low = 0;
+    size_t high = s->task->grid.count;
+    while (low < high) {
+        size_t middle = low + ((high - low) / 2);
+        if (promql_end_at(s->task, s->node, middle) < time_ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* Returns the steps that can see a sample or span of the current series, which is not empty. */
+static struct promql_steps find_steps(const struct slider *s, const struct promql_series *samples)
+{
+    struct promql_period life = {INT64_MAX, INT64_MIN};
+    if (samples->count > 0) {
+        life = (struct promql_period){samples->times[0], samples->times[samples->count - 1]};
+    }
+    for (size_t i = 0; i < s->history.spans.count; i++) {
+        const struct promql_span *span = &s->history.spans.items[i];
+        life.from_ms = span->first_ms < life.from_ms ? span->first_ms : life.from_ms;
+        life.to_ms = span->last_ms > life.to_ms ? span->last_ms : life.to_ms;
+    }
+    int64_t reach_ms = s->node->type == PROMQL_VECTOR ? lookback_of(s) : s->node->range_ms;
+    size_t first = count_steps_before(s, life.from_ms);
+    return (struct promql_steps){first, count_steps_before(s, life.to_ms + reach_ms) - first};
+}
+
 static void take_samples(void *slider, const struct promql_series *given)
 {
     struct slider *s = slider;
@@ -126,7 +160,10 @@ static void take_samples(void *slider, const struct promql_series *given)
     if (drops_stale_markers(s)) {
         samples = promql_series_compact(s->task->scratch, &samples);
     }
-    if (samples.count + h->spans.count > 0) {
+    struct promql_steps steps =
+        samples.count + h->spans.count > 0 ? find_steps(s, &samples) : (struct promql_steps){0};
+    if (steps.count > 0) {
+        s->near.grid = promql_grid_part(s->task->grid, steps);
         s->slide(s, &samples);
     }
     sql_arena_reset(s->task->scratch);
@@ -187,6 +224,8 @@ static void read_samples(struct slider *s)
     const struct promql_node *n = s->node;
     struct promql_task *t = s->task;
     struct promql_period period = promql_period_of(t, n);
+    s->near = *t;
+    s->near.sink = s->output;
     if (n->kind == PROMQL_SUBQUERY) {
         read_subquery(s, period);
         return;
@@ -212,12 +251,12 @@ static void read_samples(struct slider *s)
 
 static void slide_instants(struct slider *s, const struct promql_series *samples)
 {
-    struct promql_task *t = s->task;
-    struct promql_series *out = promql_begin(t, samples->labels);
+    struct promql_task *t = &s->near;
+    struct promql_series *out = promql_series_new(t->scratch, samples->labels, t->grid);
     int64_t lookback_ms = lookback_of(s);
     size_t end = 0;
     for (size_t step = 0; step < out->count; step++) {
-        int64_t time_ms = promql_end_at(s->task, s->node, step);
+        int64_t time_ms = promql_end_at(t, s->node, step);
         end = promql_skip_until(samples, end, time_ms);
         if (end == 0 || samples->times[end - 1] <= time_ms - lookback_ms ||
             !promql_has(samples, end - 1)) {
@@ -240,7 +279,7 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
             &(struct promql_window){.task = t, .node = s->node, .samples = *samples}, &s->history,
             (struct promql_latest){lookback_ms, true, s->gives_times}, out);
     }
-    s->output.take(s->output.self, out);
+    promql_emit(t, out);
 }
 
 void promql_run_selector(struct promql_task *t)
@@ -306,34 +345,21 @@ static bool frame(const struct slider *s, struct promql_window *w, const struct 
     promql_set(a, out, 0, left);
     promql_set(a, out, count - 1, right);
     set_samples(w, out, 0, count);
-    w->only_rises = false;
     return promql_has(out, 0) && promql_has(out, count - 1);
 }
 
-/* The sample indexes of a window within its series. They only move forward. */
-struct place {
-    size_t first;
-    size_t end;
-    size_t fall; /* the first sample after 'first' that is less than the one before it */
-};
-
 /* Moves the window to 'step'. Returns false if it is empty. */
-static bool move_window(const struct slider *s, struct promql_window *w, struct place *p,
+static bool move_window(const struct slider *s, struct promql_window *w, struct promql_bounds *p,
                         const struct promql_series *all, size_t step)
 {
-    w->time_ms = s->task->grid.times[step];
-    w->end_ms = promql_end_at(s->task, s->node, step);
+    w->time_ms = w->task->grid.times[step];
+    w->end_ms = promql_end_at(w->task, s->node, step);
     w->start_ms = w->end_ms - s->node->range_ms;
     p->first = promql_skip_until(all, p->first, w->start_ms);
     p->end = promql_skip_until(all, p->end > p->first ? p->end : p->first, w->end_ms);
     if (s->node->edges != PROMQL_EDGES_PLAIN) {
         return frame(s, w, all, p->first, p->end);
     }
-    p->fall = p->fall > p->first ? p->fall : p->first + 1;
-    while (p->fall < p->end && !(all->values[p->fall] < all->values[p->fall - 1])) {
-        p->fall++;
-    }
-    w->only_rises = p->fall >= p->end;
     set_samples(w, all, p->first, p->end);
     return p->end > p->first;
 }
@@ -341,8 +367,9 @@ static bool move_window(const struct slider *s, struct promql_window *w, struct 
 static void emit_range(struct slider *s, const struct promql_series *samples)
 {
     struct promql_window w = {.task = s->task, .node = s->node};
-    if (move_window(s, &w, &(struct place){0}, samples, 0)) {
-        promql_emit(s->task, &w.samples);
+    if (move_window(s, &w, &(struct promql_bounds){0}, samples, 0)) {
+        VERIFY(promql_series_times_rise(&w.samples));
+        s->output.take(s->output.self, &w.samples);
     }
 }
 
@@ -390,16 +417,16 @@ static void check_counter_name(const struct slider *s, struct bytes labels)
 }
 
 static void slide_windows(struct slider *s, const struct promql_series *samples,
-                          struct promql_series *out)
+const double *parameters, struct promql_series *out)
 {
-    struct promql_task *t = s->task;
+    struct promql_task *t = &s->near;
     const struct promql_function *f = t->node->function;
     /* Use a separate arena, so that each window's memory is freed before the next window. */
     struct sql_arena scratch = {.context = t->arena->context};
     struct promql_task one = *t;
     one.scratch = &scratch;
     struct promql_window w = {.task = &one, .node = s->node};
-    struct place place = {0};
+    struct promql_bounds place = {0};
     for (size_t step = 0; step < out->count; step++) {
         if (scratch.size > 0) {
             sql_arena_reset(&scratch);
@@ -409,8 +436,9 @@ static void slide_windows(struct slider *s, const struct promql_series *samples,
              !drop_histograms(&w))) {
             continue;
         }
-        sql_charge(w.samples.count * 4);
-        w.parameter = s->parameters != NULL ? s->parameters[step] : 0;
+        /* A function without 'slide' reads only a few floats of a window. */
+        sql_charge(f->slide != NULL || samples->histograms != NULL ? w.samples.count * 4 : SQL_WORK_STEP);
+        w.parameter = parameters != NULL ? parameters[step] : 0;
         struct promql_sample sample = f->over(&w);
         if (sample.histogram != NULL) {
             sample.histogram = promql_histogram_copy(t->scratch, sample.histogram);
@@ -422,17 +450,20 @@ static void slide_windows(struct slider *s, const struct promql_series *samples,
 
 static void slide_function(struct slider *s, const struct promql_series *samples)
 {
-    struct promql_task *t = s->task;
+    struct promql_task *t = &s->near;
     const struct promql_function *f = t->node->function;
-    struct promql_series *out = promql_begin(t, samples->labels);
+    struct promql_series *out = promql_series_new(t->scratch, samples->labels, t->grid);
     if ((f->flags & PROMQL_KEEPS_NAME) == 0) {
         out->labels = promql_labels_drop_name(t->scratch, out->labels);
     }
     const struct promql_window all = {.task = t, .node = s->node, .samples = *samples};
-    if (samples->count > 0 &&
-        (f->over != promql_over_change || samples->histograms != NULL || s->node->has_at ||
-         s->node->edges != PROMQL_EDGES_PLAIN || !promql_slide_changes(&all, out))) {
-        slide_windows(s, samples, out);
+    const double *parameters =
+        s->parameters != NULL ? s->parameters + promql_steps_of(out, s->task->grid).first : NULL;
+    if (f->slide != NULL && samples->histograms == NULL && s->node->edges == PROMQL_EDGES_PLAIN) {
+        f->slide(&(struct promql_sliding){all, promql_find_bounds(&all), parameters, out->values,
+                                          out->count});
+    } else if (samples->count > 0) {
+        slide_windows(s, samples, parameters, out);
     }
     if (s->history.spans.count > 0 && f->over == promql_over_last) {
         promql_slide_latest(
@@ -467,7 +498,7 @@ void promql_run_over_time(struct promql_task *t)
                     f->name);
     }
     if (t->node->args.count > 1) {
-        s.parameters = f->over == promql_over_quantile ? promql_quantiles(t, promql_arg(t->node, 0))
+        s.parameters = f->slide == promql_slide_quantile ? promql_quantiles(t, promql_arg(t->node, 0))
                                                        : promql_scalar(t, promql_arg(t->node, 1));
     }
     read_samples(&s);

@@ -74,6 +74,7 @@ enum promql_function_flag {
     PROMQL_SEES_STALE = 2048, /* stale markers are kept in the function's windows */
 };
 
+struct promql_sliding;
 struct promql_task;
 struct promql_window;
 
@@ -87,6 +88,7 @@ struct promql_function {
     /* Callbacks that some 'run' implementations apply to each value or each window: */
     double (*math)(double value);
     struct promql_sample (*over)(const struct promql_window *w);
+    void (*slide)(const struct promql_sliding *s); /* replaces 'over' for floats; may be NULL */
 };
 
 struct sql_regex;

@@ -2,7 +2,14 @@
 /* Holds series and other data only for the steps that have samples. */
 #include "promql/values/promql_values.h"
 
-struct promql_steps promql_steps_of(const struct promql_series *s)
+struct promql_steps promql_steps_unite(struct promql_steps a, struct promql_steps b)
+{
+    size_t first = a.first < b.first ? a.first : b.first;
+    size_t end = a.first + a.count > b.first + b.count ? a.first + a.count : b.first + b.count;
+    return a.count > 0 ? (struct promql_steps){first, end - first} : b;
+}
+
+struct promql_series promql_series_trim(const struct promql_series *s)
 {
     size_t first = 0;
     size_t end = s->count;
@@ -12,7 +19,7 @@ struct promql_steps promql_steps_of(const struct promql_series *s)
     while (first < end && !promql_has(s, end - 1)) {
         end--;
     }
-    return (struct promql_steps){first, end - first};
+    return promql_series_part(s, first, end - first);
 }
 
 /* Returns steps that include both. They grow geometrically, since an arena frees nothing. */
@@ -49,32 +56,18 @@ void *promql_strip_cover(struct sql_arena *a, struct promql_strip *s, size_t ite
     return (uint8_t *)s->items + ((steps.first - wide.first) * item_size);
 }
 
-static struct promql_series *spread(struct sql_arena *a, const struct promql_held *h,
-                                    const int64_t *times, struct promql_steps steps)
+size_t promql_series_cover(struct sql_arena *a, struct promql_series *s, struct promql_steps steps,
+                           struct promql_grid grid)
 {
-    struct promql_series *out = promql_series_new(
-        a, h->series.labels, (struct promql_grid){times + steps.first, steps.count});
-    for (size_t i = 0; i < h->series.count; i++) {
-        promql_set(a, out, h->first - steps.first + i, promql_at(&h->series, i));
+    PROMQL_ASSERT(a->context, steps.count > 0 && steps.first + steps.count <= grid.count);
+    struct promql_steps held = s->count > 0 ? promql_steps_of(s, grid) : (struct promql_steps){0};
+    struct promql_steps wide = widen(held, steps, grid.count);
+    if (wide.count > held.count) {
+        struct promql_series *out = promql_series_new(a, s->labels, promql_grid_part(grid, wide));
+        for (size_t i = 0; i < held.count; i++) {
+            promql_set(a, out, held.first - wide.first + i, promql_at(s, i));
+        }
+        *s = *out;
     }
-    return out;
-}
-
-void promql_held_cover(struct sql_arena *a, struct promql_held *h, struct promql_steps steps,
-                       struct promql_grid grid)
-{
-    struct promql_steps wide =
-        widen((struct promql_steps){h->first, h->series.count}, steps, grid.count);
-    if (wide.count > h->series.count) {
-        h->series = *spread(a, h, grid.times, wide);
-        h->first = wide.first;
-    }
-}
-
-const struct promql_series *promql_held_spread(struct sql_arena *a, const struct promql_held *h,
-                                               struct promql_grid grid)
-{
-    return h->series.count == grid.count
-               ? &h->series
-               : spread(a, h, grid.times, (struct promql_steps){0, grid.count});
+    return steps.first - wide.first;
 }

@@ -97,21 +97,16 @@ struct promql_series *promql_series_copy(struct sql_arena *a, const struct promq
     return copy;
 }
 
-bool promql_series_merge(struct promql_map *vector, const struct promql_series *s)
+bool promql_series_merge(struct promql_map *vector, const struct promql_series *s,
+                         struct promql_grid grid)
 {
-    struct promql_steps steps = promql_steps_of(s);
-    if (steps.count == 0) {
-        return true;
-    }
+    struct sql_arena *a = vector->arena;
     struct promql_entry *entry = promql_map_put(vector, s->labels);
     if (entry->value == NULL) {
-        entry->value = sql_new(vector->arena, 1, sizeof(struct promql_held));
+        entry->value = promql_series_new(a, entry->key, (struct promql_grid){s->times, s->count});
     }
-    struct promql_held *held = entry->value;
-    const struct promql_series part = promql_series_part(s, steps.first, steps.count);
-    held->series.labels = entry->key;
-    promql_held_cover(vector->arena, held, steps, (struct promql_grid){s->times, s->count});
-    return copy_samples(vector->arena, &held->series, steps.first - held->first, &part);
+    size_t at = promql_series_cover(a, entry->value, promql_steps_of(s, grid), grid);
+    return copy_samples(a, entry->value, at, s);
 }
 
 static int compare_series(const void *a, const void *b)

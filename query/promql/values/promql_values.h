@@ -82,14 +82,13 @@ int promql_labels_compare(struct bytes a, struct bytes b);
 
 struct promql_entry {
     struct bytes key;
-    uint64_t hash;
     void *value;
 };
 
 struct promql_map {
     struct sql_arena *arena;
-    struct sql_list entries;
-    struct promql_entry **slots;
+    struct sql_list entries; /* after a caller has reordered them, no key can be looked up */
+    struct promql_slot *slots;
     size_t slot_count;
 };
 
@@ -113,7 +112,8 @@ struct promql_sample {
 
 #define PROMQL_NONE ((struct promql_sample){metric_value_of(METRIC_STALE_BITS), NULL})
 
-/* Stored samples, or the results at each time of a grid. */
+/* Stored samples, or the results at consecutive steps of a grid. The times of results point into
+ * those of the grid, and the other steps have no sample. */
 struct promql_series {
     struct bytes labels;
     size_t count;
@@ -179,9 +179,10 @@ struct promql_series promql_series_part(const struct promql_series *s, size_t fi
 struct promql_series promql_series_compact(struct sql_arena *a, const struct promql_series *s);
 /* Returns a deep copy. */
 struct promql_series *promql_series_copy(struct sql_arena *a, const struct promql_series *s);
-/* Copies a non-empty series into 'vector', a map from labels to struct promql_held, merging it with any series that
- * has equal labels. Returns false if both have a sample at the same step. */
-bool promql_series_merge(struct promql_map *vector, const struct promql_series *s);
+/* Copies a series into 'vector', a map from labels to struct promql_series, merging it with any
+ * series that has equal labels. Returns false if both have a sample at the same step. */
+bool promql_series_merge(struct promql_map *vector, const struct promql_series *s,
+                         struct promql_grid grid);
 void promql_series_sort(struct sql_list series); /* by labels */
 
 /* --- promql_held.c: memory for the steps in which a series lives, not for the whole grid --- */
@@ -192,8 +193,23 @@ struct promql_steps {
     size_t count;
 };
 
-/* The steps from the first to the last sample of a series on a grid. */
-struct promql_steps promql_steps_of(const struct promql_series *s);
+/* The steps that a series on the grid includes. */
+static inline struct promql_steps promql_steps_of(const struct promql_series *s,
+                                                  struct promql_grid grid)
+{
+    return (struct promql_steps){(size_t)(s->times - grid.times), s->count};
+}
+
+static inline struct promql_grid promql_grid_part(struct promql_grid grid,
+                                                  struct promql_steps steps)
+{
+    return (struct promql_grid){grid.times + steps.first, steps.count};
+}
+
+/* The fewest consecutive steps that include both. 'a' may be empty. */
+struct promql_steps promql_steps_unite(struct promql_steps a, struct promql_steps b);
+/* Returns the part of 's' from its first to its last sample. */
+struct promql_series promql_series_trim(const struct promql_series *s);
 
 /* An item for each of some steps. Zero-initialize it. */
 struct promql_strip {
@@ -205,17 +221,11 @@ struct promql_strip {
 void *promql_strip_cover(struct sql_arena *a, struct promql_strip *s, size_t item_size,
                          struct promql_steps steps, size_t step_count);
 
-/* A series whose samples begin at step 'first' of a grid. */
-struct promql_held {
-    struct promql_series series;
-    size_t first;
-};
-
-static inline struct promql_sample promql_held_at(const struct promql_held *h, size_t step)
+static inline struct promql_sample promql_at_step(const struct promql_series *s,
+                                                  struct promql_grid grid, size_t step)
 {
-    return step >= h->first && step - h->first < h->series.count
-               ? promql_at(&h->series, step - h->first)
-               : PROMQL_NONE;
+    size_t first = promql_steps_of(s, grid).first;
+    return step >= first && step - first < s->count ? promql_at(s, step - first) : PROMQL_NONE;
 }
 
 static inline bool promql_is_float(struct promql_sample s)
@@ -223,12 +233,9 @@ static inline bool promql_is_float(struct promql_sample s)
     return s.histogram == NULL && !metric_value_is_stale(s.value);
 }
 
-/* Adds missing samples until the series includes 'steps'. */
-void promql_held_cover(struct sql_arena *a, struct promql_held *h, struct promql_steps steps,
-                       struct promql_grid grid);
-/* Returns the series on the whole grid. It borrows from 'h'. */
-const struct promql_series *promql_held_spread(struct sql_arena *a, const struct promql_held *h,
-                                               struct promql_grid grid);
+/* Adds missing samples until the series includes 'steps'. Returns the index of the first of them. */
+size_t promql_series_cover(struct sql_arena *a, struct promql_series *s, struct promql_steps steps,
+                           struct promql_grid grid);
 
 /* --- promql_histograms.c. A histogram in an arena is immutable, and must not be released. --- */
 
