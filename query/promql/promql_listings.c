@@ -89,14 +89,23 @@ static bool is_proven(struct lister *l, const struct promql_stored *s)
     return found;
 }
 
-static void consider(void *lister, const struct promql_stored *found)
+static bool settles(void *lister, const struct promql_stored *found)
 {
     struct lister *l = lister;
     if (l->items.entries.count > l->limit || !find_news(l, found->labels, false)) {
-        return;
+        return true;
     }
-    if (is_proven(l, found)) {
-        find_news(l, found->labels, true);
+    if (!is_proven(l, found)) {
+        return false;
+    }
+    find_news(l, found->labels, true);
+    return true;
+}
+
+static void consider(void *lister, const struct promql_stored *found)
+{
+    struct lister *l = lister;
+    if (settles(l, found)) {
         return;
     }
     struct promql_stored *copy = sql_take(&l->scratch, sizeof *copy);
@@ -176,7 +185,7 @@ struct sql_list promql_list(struct promql_exchange *x, const struct promql_listi
     l.history = (struct promql_history){x->arena, promql_find_views(x->arena, l.period), l.period,
                                         .summary = PROMQL_NUMBER_OF, .only_presence = true};
     sql_list_extend(x->arena, &x->notes[PROMQL_WARNING], l.history.views.warnings);
-    const struct promql_items items = {listed == PROMQL_NAMES, l.name, lacks};
+    const struct promql_items items = {listed == PROMQL_NAMES, l.name, lacks, settles};
     struct sql_undo undo = {.release = close_probes, .object = &l};
     sql_undo_push(&undo);
     for (uint32_t i = 0; i < selectors.count && l.period.from_ms <= l.period.to_ms; i++) {

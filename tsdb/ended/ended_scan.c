@@ -50,6 +50,11 @@ void ended_scan_keep_to(struct ended_scan *s, size_t position)
     s->file_end = position + 1;
 }
 
+void ended_scan_keep_to_woken(struct ended_scan *s)
+{
+    s->file_end = 0;
+}
+
 /* --- choosing --- */
 
 static bool overlaps(const struct series_choice *c, const struct ended_bounds *b)
@@ -112,6 +117,7 @@ static void open_page(struct ended_scan *s, size_t page)
     struct part *file = ended_part(s->version->parts, head->number);
     s->record = (struct ended_record){0};
     s->in = (struct cursor){0};
+    s->slot = 0;
     CHECK(image != NULL || file != NULL);
     if (image != NULL) {
         s->in = cursor_of(ended_image_page(image, page));
@@ -143,6 +149,7 @@ static bool open_next_page(struct ended_scan *s)
 static bool next_record(struct ended_scan *s)
 {
     bool found = ended_record_next(&s->in, &s->record);
+    s->slot++;
     if (s->in.bad) {
         (void)err_set(&s->failure, ERR_CORRUPT, "a page is malformed");
     }
@@ -182,6 +189,13 @@ static bool matches(const struct series_choice *c, const struct series *s)
     return c->matches == NULL || c->matches(c->context, s);
 }
 
+static bool take_if_chosen(struct ended_scan *s)
+{
+    const struct ended_record *r = &s->record;
+    const struct ended_bounds b = {r->id, r->id, r->time_first, r->time_last};
+    return overlaps(&s->choice, &b) && take_record(s) && matches(&s->choice, &s->series);
+}
+
 const struct series *ended_scan_next(struct ended_scan *s)
 {
     const struct series_choice *c = &s->choice;
@@ -194,9 +208,8 @@ const struct series *ended_scan_next(struct ended_scan *s)
     }
     s->woken = NULL;
     do {
-        for (const struct ended_record *r = &s->record; next_record(s);) {
-            const struct ended_bounds b = {r->id, r->id, r->time_first, r->time_last};
-            if (overlaps(c, &b) && take_record(s) && matches(c, &s->series)) {
+        while (next_record(s)) {
+            if (take_if_chosen(s)) {
                 return &s->series;
             }
         }
@@ -262,4 +275,42 @@ enum err_code ended_scan_verify(struct ended_scan *s, struct err *e)
     while (open_next_page(s)) {
     }
     return ended_scan_end(s, e);
+}
+
+/* --- for an index of one file --- */
+
+struct part *ended_scan_part(const struct ended_scan *s)
+{
+    CHECK(s->file < s->file_end);
+    return s->version != NULL ? ended_part(s->version->parts, s->ended->files[s->file].head->number)
+                              : NULL;
+}
+
+bool ended_scan_next_record(struct ended_scan *s, struct ended_place *out)
+{
+    while (!next_record(s)) {
+        if (!open_next_page(s)) {
+            return false;
+        }
+    }
+    *out = (struct ended_place){s->page - 1, s->slot - 1};
+    return true;
+}
+
+const struct series *ended_scan_fetch(struct ended_scan *s, struct ended_place place)
+{
+    if (s->failure.code != ERR_OK) {
+        return NULL;
+    }
+    if (s->page != place.page + 1) {
+        open_page(s, place.page);
+        s->page = place.page + 1;
+    }
+    CHECK(s->slot <= place.slot);
+    while (s->slot <= place.slot) {
+        if (!next_record(s)) {
+            return NULL;
+        }
+    }
+    return take_if_chosen(s) ? &s->series : NULL;
 }

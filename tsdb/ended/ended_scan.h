@@ -51,6 +51,7 @@ struct ended_scan {
     size_t woken_count;
     size_t file_end;
     size_t page;
+    size_t slot; /* the records that were read from the open page */
     struct cursor in;
     struct buf records;
     struct buf tags;
@@ -74,6 +75,7 @@ void ended_scan_init(struct ended_scan *s, const struct tsdb_view *v, const stru
                      struct series_choice choice);
 /* Makes a new scan read only the file at 'position', and no woken series. */
 void ended_scan_keep_to(struct ended_scan *s, size_t position);
+void ended_scan_keep_to_woken(struct ended_scan *s); /* makes a new scan read no file */
 bool ended_scan_reads_files(const struct ended_scan *s);
 /* The result is valid until the next call. NULL: the end, or a failure. */
 const struct series *ended_scan_next(struct ended_scan *s);
@@ -85,6 +87,22 @@ struct series *ended_scan_take(const struct ended_scan *s);
 MUST_CHECK enum err_code ended_scan_end(struct ended_scan *s, struct err *e);
 /* Reads the rest of the scan to learn whether it is readable, and ends it. */
 MUST_CHECK enum err_code ended_scan_verify(struct ended_scan *s, struct err *e);
+
+/* --- for an index of the file that ended_scan_keep_to() has chosen --- */
+
+struct ended_place {
+    size_t page;
+    size_t slot; /* the record's position in the page */
+};
+
+/* NULL: the file is not written yet. */
+struct part *ended_scan_part(const struct ended_scan *s);
+/* Sets s->record to the next record of the pages that may have the chosen values, whatever its
+ * times, and even if it is dead. False: the end, or a failure. */
+bool ended_scan_next_record(struct ended_scan *s, struct ended_place *out);
+/* In place of ended_scan_next(), for ascending places. NULL: that function would skip the record,
+ * or the scan has failed. */
+const struct series *ended_scan_fetch(struct ended_scan *s, struct ended_place place);
 
 /* The ended file with this number; NULL: the set has none. */
 struct part *ended_part(const struct part_set *parts, uint64_t number);

@@ -214,17 +214,26 @@ void label_search_narrow(struct label_search *s, struct label_term *terms, size_
     }
 }
 
-void label_search_sample(struct label_search *s, const struct label_term *term)
+void label_search_sample(struct label_search *s, const struct label_sampling *sampling)
 {
-    s->positions = mem_resize(s->positions, term->value_count * sizeof *s->positions);
+    const uint64_t *allowed = sampling->allowed;
+    size_t capacity = sampling->walk_count;
+    s->positions = mem_resize(s->positions, capacity * sizeof *s->positions);
     s->count = 0;
-    label_index_lock(term->index);
-    for (size_t i = 0; i < term->value_count; i++) {
-        size_t count = count_visible(s, term->values[i]);
-        if (count > 0) {
-            s->positions[s->count++] = term->values[i]->positions[count - 1];
+    label_index_lock(sampling->index);
+    for (size_t i = 0; i < sampling->walk_count; i++) {
+        struct label_walk *w = &sampling->walks[i];
+        size_t left = w->left == SIZE_MAX ? count_visible(s, w->value) : w->left;
+        size_t end = s->count + (left < sampling->series_max ? left : sampling->series_max);
+        s->positions = mem_grow(s->positions, &capacity, end, sizeof *s->positions);
+        while (left > 0 && s->count < end) {
+            uint32_t at = w->value->positions[--left];
+            if (allowed == NULL || (allowed[at / WORD_BITS] >> (at % WORD_BITS) & 1) != 0) {
+                s->positions[s->count++] = at;
+            }
         }
+        w->left = left;
     }
-    label_index_unlock(term->index);
+    label_index_unlock(sampling->index);
     arrange(s);
 }

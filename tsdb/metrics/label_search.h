@@ -39,8 +39,23 @@ struct label_term label_term_of(struct label_index *x, struct bytes name, const 
                                 size_t count, const struct label_value **room);
 /* Keeps the candidates that fit all terms. It changes the order of the terms. */
 void label_search_narrow(struct label_search *s, struct label_term *terms, size_t count);
-/* Replaces the candidates with the newest visible series of each value. */
-void label_search_sample(struct label_search *s, const struct label_term *term);
+
+/* Passes over the series of a value, from the newest to the oldest. */
+struct label_walk {
+    const struct label_value *value;
+    size_t left; /* starts as SIZE_MAX; 0: the walk has ended */
+};
+
+struct label_sampling {
+    struct label_index *index;
+    struct label_walk *walks;
+    size_t walk_count;
+    size_t series_max;       /* for each walk */
+    const uint64_t *allowed; /* a bit for each visible position; NULL: all are allowed */
+};
+
+/* Replaces the candidates with the next allowed series of each walk. */
+void label_search_sample(struct label_search *s, const struct label_sampling *sampling);
 
 static inline size_t label_search_position(const struct label_search *s, size_t i)
 {

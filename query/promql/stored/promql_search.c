@@ -8,7 +8,6 @@
 #include "sql/functions/text/sql_chars.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/metrics/label_search.h"
-#include "tsdb/query/series_search.h"
 #include "tsdb/view.h"
 
 #include <stdlib.h>
@@ -17,6 +16,10 @@ enum {
     STEP_SERIES = 256,
     /* A regex can test this many label values in the time it takes to test one series. */
     VALUES_PER_SERIES = 4,
+    /* This many positions of an index can be skipped in the time it takes to test one series. */
+    POSITIONS_PER_SERIES = 256,
+    USUAL_LABEL_COUNT = 8,
+    WORD_BITS = 64,
     USUAL_KEY_SIZE = 160,
     ORDERED_SERIES_MIN = 32, /* sorting fewer series by VGroup gains nothing */
     /* Series sorted by VGroup at a time, so that they stay in the CPU cache. */
@@ -31,7 +34,7 @@ struct searcher {
     struct series_gaps gaps;
     bool uses_gaps;
     struct label_search candidates;
-    struct ended_scan ended;
+    const uint64_t *allowed; /* for a list of items: a bit for each position that may match */
     size_t places[METRIC_TAG_COUNT];
     /* Grouped by the tag that stores the matched label. */
     struct sql_list matchers[METRIC_TAG_COUNT];
@@ -46,7 +49,6 @@ static void release(void *searcher)
 {
     struct searcher *s = searcher;
     metric_labels_deinit(&s->labels);
-    (void)!ended_scan_end(&s->ended, NULL);
     label_search_reset(&s->candidates);
 }
 
@@ -163,22 +165,10 @@ static bool parse_labels(struct searcher *s, const struct bytes tags[METRIC_TAG_
     return false;
 }
 
-static bool adds_item(const struct promql_search *search, struct bytes labels)
-{
-    const struct promql_items *items = search->items;
-    for (struct metric_label label = {0}; promql_labels_next(&labels, &label);) {
-        if ((items->are_names || bytes_equal(label.name, items->name)) &&
-            items->lacks(search->self, items->are_names ? label.name : label.value)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Makes a matching ended series last. Returns false if the caller has no use for it. */
 static bool keep_ended(struct searcher *s, struct promql_stored *found)
 {
-    if (s->search->items != NULL && !adds_item(s->search, found->labels)) {
+    if (s->search->items != NULL && s->search->items->settles(s->search->self, found)) {
         return false;
     }
     struct err e;
@@ -284,13 +274,6 @@ static void narrow(struct searcher *s, struct label_term *terms, size_t count)
     promql_check(s->search->context);
 }
 
-/* Whether the matcher accepts exactly a list of non-empty values. The list is sorted, so an empty
- * value would be first. */
-static bool is_list(const struct promql_matcher *m)
-{
-    return !m->is_negated && m->value_count > 0 && m->values[0].size > 0;
-}
-
 static void narrow_by_lists(struct searcher *s)
 {
     struct sql_list matchers = s->search->matchers;
@@ -298,7 +281,7 @@ static void narrow_by_lists(struct searcher *s)
     size_t count = 0;
     for (uint32_t i = 0; i < matchers.count; i++) {
         const struct promql_matcher *m = matchers.items[i];
-        struct label_index *x = is_list(m) ? index_for(s, m->name) : NULL;
+        struct label_index *x = promql_is_list(m) ? index_for(s, m->name) : NULL;
         if (x != NULL) {
             terms[count++] =
                 label_term_of(x, name_in_index(m->name), m->values, m->value_count,
@@ -335,7 +318,7 @@ static struct label_term find_values(struct searcher *s, struct label_index *x,
 static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
 {
     bool is_selective = m->pattern != NULL || m->prefix.size > 0 || s->candidates.positions == NULL;
-    if (is_list(m) || !is_selective || promql_matches(m, bytes_str(""))) {
+    if (promql_is_list(m) || !is_selective || promql_matches(m, bytes_str(""))) {
         return;
     }
     struct label_index *x = index_for(s, m->name);
@@ -351,59 +334,95 @@ static void narrow_by_values(struct searcher *s, const struct promql_matcher *m)
 
 /* --- lists of names and values --- */
 
-/* Visits the series that have label value 'v' until the caller has listed 'item'. */
-static void find_item(struct searcher *s, struct label_index *x, const struct label_value *v,
-                      struct bytes item)
+/* Visits series of each value, in rounds, until the caller has listed the value or its name. */
+static void walk_values(struct searcher *s, struct label_sampling sampling, struct bytes name)
 {
-    const struct promql_search *search = s->search;
-    struct label_term term = {.index = x, .values = &v, .value_count = 1};
-    if (search->items->are_names) {
-        label_search_sample(&s->candidates, &term);
+    const struct promql_items *items = s->search->items;
+    for (; sampling.walk_count > 0; sampling.series_max *= PROMQL_ROUND_GROWTH) {
+        label_search_sample(&s->candidates, &sampling);
         examine_all(s);
+        size_t kept = 0;
+        for (size_t i = 0; i < sampling.walk_count; i++) {
+            const struct label_walk w = sampling.walks[i];
+            if (w.left > 0 &&
+                items->lacks(s->search->self, items->are_names ? name : w.value->text)) {
+                sampling.walks[kept++] = w;
+            }
+        }
+        sampling.walk_count = kept;
     }
-    if (!search->items->lacks(search->self, item)) {
-        return;
-    }
-    narrow(s, &term, 1);
-    size_t steps = (s->candidates.count + STEP_SERIES - 1) / STEP_SERIES;
-    for (; steps > 0 && search->items->lacks(search->self, item); steps--) {
-        examine_step(s, (steps - 1) * STEP_SERIES);
-    }
-    label_search_reset(&s->candidates);
 }
 
+/* Walks the values of a label in growing batches, because any of them is enough to list its name. */
 static void find_items(struct searcher *s, struct label_index *x, const struct label_name *n,
                        struct bytes name)
 {
     const struct promql_items *items = s->search->items;
-    if (!items->are_names) { /* the newest series of a value usually has samples if any has */
-        struct label_term all = find_values(s, x, n, NULL);
-        label_search_sample(&s->candidates, &all);
-        examine_all(s);
-    }
-    for (const struct label_value *v = newest_value(n); v != NULL; v = v->older) {
-        struct bytes item = items->are_names ? name : v->text;
-        if (items->lacks(s->search->self, item)) {
-            find_item(s, x, v, item);
-        } else if (items->are_names) {
-            return;
+    const struct label_value *v = newest_value(n);
+    size_t count_max = items->are_names ? 1 : atomic_load(&n->value_count);
+    for (; v != NULL && (!items->are_names || items->lacks(s->search->self, name));
+         count_max *= 2) {
+        struct label_walk *walks = sql_take(&s->arena, count_max * sizeof *walks);
+        size_t count = 0;
+        for (; v != NULL && count < count_max; v = v->older) {
+            walks[count++] = (struct label_walk){v, SIZE_MAX};
         }
+        walk_values(s, (struct label_sampling){x, walks, count, 1, s->allowed}, name);
     }
 }
 
-/* Lists label names or values from the label indexes. Returns false if a tag has no index. The tag
- * 'labels' is always searched, because SQL may have stored any label there. */
-static bool list_items(struct searcher *s)
+static bool may_have_items(const struct promql_items *items, enum metric_tag tag)
+{
+    return items->are_names || tag == METRIC_TAG_LABELS || tag == metric_tag_of(items->name);
+}
+
+/* Whether the indexes can list the items with less work than a test of each candidate. */
+static bool prefers_indexes(const struct searcher *s)
 {
     const struct promql_items *items = s->search->items;
+    size_t value_count = 0;
     for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
-        if (!items->are_names && tag != METRIC_TAG_LABELS && tag != metric_tag_of(items->name)) {
+        if (may_have_items(items, tag) && !s->gaps.table->tags[s->places[tag]].primary) {
+            return false;
+        }
+    }
+    size_t position_count =
+        s->candidates.visible_count * (items->are_names ? USUAL_LABEL_COUNT : 1);
+    if (s->candidates.count <= position_count / POSITIONS_PER_SERIES) {
+        return false;
+    }
+    if (!items->are_names) {
+        const struct label_name *n = label_index_find_name(index_of(s, metric_tag_of(items->name)),
+                                                           name_in_index(items->name));
+        value_count = n != NULL ? atomic_load(&n->value_count) : 0;
+    }
+    return value_count < s->candidates.count;
+}
+
+/* Turns the candidates into the bitmap s->allowed. */
+static void allow_candidates(struct searcher *s)
+{
+    const uint32_t *positions = s->candidates.positions;
+    size_t word_count = (s->candidates.visible_count / WORD_BITS) + 1;
+    uint64_t *words = positions != NULL ? sql_new(&s->arena, word_count, sizeof *words) : NULL;
+    for (size_t i = 0; words != NULL && i < s->candidates.count; i++) {
+        words[positions[i] / WORD_BITS] |= UINT64_C(1) << (positions[i] % WORD_BITS);
+    }
+    s->allowed = words;
+    label_search_reset(&s->candidates);
+}
+
+/* Lists label names or values from the label indexes. The tag
+ * 'labels' is always searched, because SQL may have stored any label there. */
+static void list_items(struct searcher *s)
+{
+    allow_candidates(s);
+    const struct promql_items *items = s->search->items;
+    for (enum metric_tag tag = 0; tag < METRIC_TAG_COUNT; tag++) {
+        if (!may_have_items(items, tag)) {
             continue;
         }
         struct label_index *x = index_of(s, tag);
-        if (x == NULL) {
-            return false;
-        }
         struct label_term malformed = find_values(s, x, NULL, NULL);
         narrow(s, &malformed, 1);
         examine_all(s);
@@ -415,40 +434,17 @@ static bool list_items(struct searcher *s)
             }
         }
     }
-    return true;
 }
 
 /* --- the search --- */
 
-/* Tests the woken series, and the ended ones of the period. One metric is one range of a file. */
-static void examine_ended(struct searcher *s)
+static void examine_ended(void *searcher, const struct series *series)
 {
-    const struct series_gaps *g = &s->gaps;
-    struct series_choice choice = series_search_times(g->view, g->table, g->from, g->until);
-    choice.tag_id = g->table->tags[s->places[METRIC_TAG_NAME]].id;
-    for (uint32_t i = 0; i < s->matchers[METRIC_TAG_NAME].count; i++) {
-        const struct promql_matcher *m = s->matchers[METRIC_TAG_NAME].items[i];
-        if (is_list(m)) {
-            choice.values = m->values;
-            choice.value_count = m->value_count;
-        }
-    }
-    bool was_paused = sql_guard_pause();
-    ended_scan_init(&s->ended, g->view, g->table, choice);
-    for (const struct series *series; (series = ended_scan_next(&s->ended)) != NULL;) {
-        sql_guard_resume(was_paused);
-        sql_charge(SQL_WORK_STEP);
-        examine(s, series, SERIES_GAPS_NO_POSITION);
-        memset(s->last, 0, sizeof s->last); /* the values point into the scan's page */
-        sql_arena_reset(&s->scratch);
-        was_paused = sql_guard_pause();
-    }
-    struct err e;
-    if (ended_scan_end(&s->ended, &e) != ERR_OK) {
-        sql_fail_with(s->search->context, &e);
-    }
-    sql_guard_resume(was_paused);
-    promql_check(s->search->context);
+    struct searcher *s = searcher;
+    sql_charge(SQL_WORK_STEP);
+    examine(s, series, SERIES_GAPS_NO_POSITION);
+    memset(s->last, 0, sizeof s->last); /* the values point into the scan's page */
+    sql_arena_reset(&s->scratch);
 }
 
 static void search_table(struct searcher *s, const struct table *t)
@@ -463,18 +459,18 @@ static void search_table(struct searcher *s, const struct table *t)
     /* With frozen buckets, a series without rows in the period may still have samples, so it cannot
      * be skipped. */
     s->uses_gaps = !promql_has_frozen(c, t, search->period);
-    if (series_set_ended(t->series) != NULL) {
-        examine_ended(s);
-    }
+    promql_search_ended(
+        &(struct promql_ended_search){search, &s->gaps, s->places, examine_ended, s});
     label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
-    if (search->items != NULL && search->matchers.count == 0 && list_items(s)) {
-        return;
-    }
     narrow_by_lists(s);
     for (uint32_t i = 0; i < search->matchers.count; i++) {
         narrow_by_values(s, search->matchers.items[i]);
     }
-    examine_all(s);
+    if (search->items != NULL && prefers_indexes(s)) {
+        list_items(s);
+    } else {
+        examine_all(s);
+    }
 }
 
 static void search_tables(const struct promql_search *search, bool keeps_series)

@@ -47,7 +47,20 @@ struct promql_items {
     struct bytes name; /* the label whose values are listed, unless 'are_names' is set */
     /* Whether the caller has not listed 'item' from the series visited so far. */
     bool (*lacks)(void *self, struct bytes item);
+    /* Lists the items of a series if that needs no scan. False: the series must be visited. */
+    bool (*settles)(void *self, const struct promql_stored *s);
 };
+
+/* A search for items tries one series of each value, and in each further round this many times as
+ * many of the values that are still missing. */
+enum { PROMQL_ROUND_GROWTH = 4 };
+
+/* Whether the matcher accepts exactly a list of non-empty values. The list is sorted, so an empty
+ * value would be first. */
+static inline bool promql_is_list(const struct promql_matcher *m)
+{
+    return !m->is_negated && m->value_count > 0 && m->values[0].size > 0;
+}
 
 struct promql_search {
     struct sql_context *context;
@@ -80,6 +93,19 @@ struct sql_list promql_select_with(struct sql_arena *a, struct sql_list matchers
                                    struct promql_period period, struct bytes external);
 /* Sorts struct promql_stored by labels, so that the client can merge several streams. */
 void promql_stored_sort(struct sql_list stored);
+
+/* --- promql_ended.c --- */
+
+struct promql_ended_search {
+    const struct promql_search *search;
+    const struct series_gaps *gaps;                      /* the table, its view and the period */
+    const size_t *places;                                /* of each enum metric_tag in the table */
+    void (*examine)(void *self, const struct series *s); /* 's' is valid only during the call */
+    void *self;
+};
+
+/* Calls 'examine' for the woken and ended series that the search may need. */
+void promql_search_ended(const struct promql_ended_search *request);
 
 /* --- promql_reader.c --- */
 

@@ -5,9 +5,9 @@
 #include "base/random.h"
 #include "promql/test/promql_fixture.h"
 #include "tsdb/metrics/label_index.h"
-#include "tsdb/test/fixture_series.h"
+#include "tsdb/test/fixture_ended.h"
 
-enum { SEEDS = 6, STEPS = 120, TEXT_SIZE = 1500 };
+enum { SEEDS = 12, STEPS = 120, TEXT_SIZE = 1500 };
 
 /* No index serves a label in this form. */
 #define LABEL(name) "coalesce((labels || ' ')::jsonb->>'" name "', '')"
@@ -35,6 +35,7 @@ struct world {
     struct random random;
     unsigned now; /* seconds */
     size_t found_count;
+    bool retires;
 };
 
 static unsigned draw(struct world *w, size_t end)
@@ -102,6 +103,9 @@ static void change(struct world *w)
             pod, draw(w, w->now) / 2);
     } else if (choice < 18) {
         EXPECT_OK(checkpoint(&w->f.session.node.store, NULL));
+        if (w->retires && choice < 13) {
+            retire_with(&w->f.session.node.store, make_retirement(&w->f.session.node.store));
+        }
     } else {
         insert(w, w->f.client);
     }
@@ -142,12 +146,19 @@ static void compare_list(struct world *w, unsigned from, unsigned to)
     char end[16];
     (void)snprintf(start, sizeof start, "%u", from);
     (void)snprintf(end, sizeof end, "%u", to);
-    const char *got = PROMQL_ASK(&w->f, lists[i][0], {"start", start}, {"end", end});
+    size_t k = draw(w, SQL_COUNT(conditions));
+    bool matches = draw(w, 2) == 0;
+    const char *metric = matches && draw(w, 2) == 0 ? "m1" : "m.";
+    char selector[64];
+    (void)snprintf(selector, sizeof selector, "{__name__=~'%s',%s}", metric, conditions[k].matcher);
+    const char *got = PROMQL_ASK(&w->f, lists[i][0], {"start", start}, {"end", end},
+                                 {matches ? "match[]" : NULL, selector});
     const char *plain =
         run(w->f.client,
             "SELECT concat('{''status'':''success'',''data'':[', string_agg(quote_literal(x), ','"
-            " ORDER BY x), ']}') FROM (SELECT DISTINCT %s AS x FROM samples" PERIOD ") s",
-            lists[i][1], from, to);
+            " ORDER BY x), ']}') FROM (SELECT DISTINCT %s AS x FROM samples" PERIOD
+            " AND __name__ ~ '%s' AND %s) s",
+            lists[i][1], from, to, metric, matches ? conditions[k].plain : "true");
     EXPECT_STR(got, plain);
 }
 
@@ -176,8 +187,11 @@ static void open_empty(struct promql_fixture *f)
 TEST(promql_index, answers_equal_those_of_plain_scans)
 {
     for (unsigned seed = 1; seed <= (test_is_full() ? 20 * SEEDS : SEEDS); seed++) {
-        struct world w = {.random = random_seeded(seed)};
+        struct world w = {.random = random_seeded(seed), .retires = seed % 2 == 0};
         open_empty(&w.f);
+        if (w.retires) {
+            allow_retiring(&w.f.session.node.store);
+        }
         begin_old(&w);
         for (w.now = 1; w.now <= STEPS; w.now++) {
             test_context("seed %u, step %u", seed, w.now);
@@ -188,6 +202,29 @@ TEST(promql_index, answers_equal_those_of_plain_scans)
         session_disconnect(&w.old);
         promql_fixture_close(&w.f);
     }
+}
+
+TEST(promql_index, ended_series_are_found_on_every_page_of_their_file)
+{
+    struct world w = {.random = random_seeded(1), .now = STEPS};
+    struct fixture *store = &w.f.session.node.store;
+    open_empty(&w.f);
+    allow_retiring(store);
+    run(w.f.client,
+        "INSERT INTO samples (time, value, __name__, job, labels) SELECT to_timestamp(i / 10), 1,"
+        " 'm' || i %% 4, nullif('j' || i %% 3, 'j0'), '{\"pod\":\"p' || i / 12 || '\",\"zone\":\"' "
+        "||"
+        " CASE WHEN i %% 7 = 0 THEN 'z' ELSE '' END || '\"}' FROM generate_series(0, 1199) i");
+    EXPECT_OK(checkpoint(store, NULL));
+    retire_with(store, make_retirement(store));
+    EXPECT_UINT(count_ended_files(store), 1);
+    begin_old(&w);
+    for (size_t i = 0; i < STEPS / 2; i++) {
+        compare(&w);
+    }
+    EXPECT(w.found_count > STEPS / 4);
+    session_disconnect(&w.old);
+    promql_fixture_close(&w.f);
 }
 
 static bool has_index(struct promql_fixture *f)

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the candidates of a search among the woken and ended series.
+ *
+ * One metric is one range of an ended file. Within that range, the indexes of ended_labels.h give a
+ * bitmap of the records that fit the other matchers, and only their pages are read. */
+#include "promql/stored/promql_stored.h"
+#include "tsdb/metrics/ended_labels.h"
+#include "tsdb/query/series_search.h"
+
+enum { WORD_BITS = 64 };
+
+struct finder {
+    struct promql_ended_search request;
+    struct series_choice choice;
+    const struct promql_matcher *matchers[ENDED_LABELS_MAX];
+    size_t matcher_count;
+    struct ended_labels labels; /* one for each of those matchers, and then one for the items */
+    size_t file;
+    size_t word_count; /* of a bitmap of the file's records */
+    struct ended_scan scan;
+    struct sql_arena arena; /* reset for each file */
+};
+
+static void release(void *finder)
+{
+    struct finder *f = finder;
+    (void)!ended_scan_end(&f->scan, NULL);
+    ended_labels_release(&f->labels);
+}
+
+/* --- reading records --- */
+
+static void begin_scan(struct finder *f)
+{
+    bool was_paused = sql_guard_pause();
+    ended_scan_init(&f->scan, f->request.gaps->view, f->request.gaps->table, f->choice);
+    sql_guard_resume(was_paused);
+}
+
+static void end_scan(struct finder *f)
+{
+    struct err e;
+    if (ended_scan_end(&f->scan, &e) != ERR_OK) {
+        sql_fail_with(f->arena.context, &e);
+    }
+    promql_check(f->arena.context);
+}
+
+static void examine_rest(struct finder *f)
+{
+    bool was_paused = sql_guard_pause();
+    for (const struct series *s; (s = ended_scan_next(&f->scan)) != NULL;) {
+        sql_guard_resume(was_paused);
+        f->request.examine(f->request.self, s);
+        was_paused = sql_guard_pause();
+    }
+    sql_guard_resume(was_paused);
+    end_scan(f);
+}
+
+static void examine_marked(struct finder *f, const uint64_t *marks)
+{
+    struct ended_place place = {0};
+    begin_scan(f);
+    ended_scan_keep_to(&f->scan, f->file);
+    for (size_t i = 0; i < f->word_count; i++) {
+        for (uint64_t word = marks[i]; word != 0; word &= word - 1) {
+            uint32_t record = (uint32_t)(i * WORD_BITS) + (uint32_t)__builtin_ctzll(word);
+            ended_label_locate(f->labels.indexes[0], record, &place);
+            bool was_paused = sql_guard_pause();
+            const struct series *s = ended_scan_fetch(&f->scan, place);
+            sql_guard_resume(was_paused);
+            if (s != NULL) {
+                f->request.examine(f->request.self, s);
+            }
+        }
+    }
+    end_scan(f);
+}
+
+/* --- choosing records --- */
+
+struct marking {
+    const struct ended_label *index;
+    const uint64_t *allowed; /* NULL: all records */
+    uint64_t *marks;
+};
+
+/* Marks up to 'count' allowed records of a value, from 'record' down. Returns the next, or 0. */
+static uint32_t mark(const struct marking *m, uint32_t record, size_t count)
+{
+    for (; record > 0 && count > 0; record = m->index->before[record]) {
+        uint64_t bit = UINT64_C(1) << (record % WORD_BITS);
+        if (m->allowed == NULL || (m->allowed[record / WORD_BITS] & bit) != 0) {
+            m->marks[record / WORD_BITS] |= bit;
+            count--;
+        }
+    }
+    return record;
+}
+
+/* Records with invalid labels are always marked, because they may make the query fail. */
+static struct marking begin_marking(struct finder *f, size_t label, const uint64_t *allowed)
+{
+    const struct marking m = {f->labels.indexes[label], allowed,
+                              sql_new(&f->arena, f->word_count, sizeof *m.marks)};
+    PROMQL_ASSERT(f->arena.context, m.index->record_count == f->labels.indexes[0]->record_count);
+    mark(&m, m.index->malformed.last, SIZE_MAX);
+    return m;
+}
+
+static bool is_in_period(const struct finder *f, const struct ended_value *v)
+{
+    return v->time_last >= f->choice.bounds.time_first &&
+           v->time_first <= f->choice.bounds.time_last;
+}
+
+static const uint64_t *narrow(struct finder *f, size_t label, const uint64_t *allowed)
+{
+    const struct promql_matcher *matcher = f->matchers[label];
+    const struct marking m = begin_marking(f, label, allowed);
+    if (promql_is_list(matcher)) {
+        for (size_t i = 0; i < matcher->value_count; i++) {
+            const struct ended_value *v = ended_label_find(m.index, matcher->values[i]);
+            mark(&m, v != NULL ? v->last : 0, SIZE_MAX);
+        }
+        return m.marks;
+    }
+    for (const struct ended_value *v = m.index->newest; v != NULL; v = v->older) {
+        if (is_in_period(f, v) && promql_matches(matcher, v->text)) {
+            mark(&m, v->last, SIZE_MAX);
+        }
+    }
+    return m.marks;
+}
+
+static bool adds_item(const struct promql_search *search, struct bytes text)
+{
+    if (!search->items->are_names) {
+        return search->items->lacks(search->self, text);
+    }
+    bool adds = false;
+    while (text.size > 0 && !adds) {
+        adds = search->items->lacks(search->self, promql_labels_take(&text));
+    }
+    return adds;
+}
+
+struct walk {
+    struct bytes text;
+    uint32_t record; /* the next one of the value */
+};
+
+/* Examines records of each value, in rounds, until the caller has listed it. */
+static void find_items(struct finder *f, const uint64_t *allowed)
+{
+    const struct marking m = begin_marking(f, f->matcher_count, allowed);
+    struct walk *walks = sql_take(&f->arena, m.index->values.count * sizeof *walks);
+    size_t count = 0;
+    for (const struct ended_value *v = m.index->newest; v != NULL; v = v->older) {
+        if (is_in_period(f, v)) {
+            walks[count++] = (struct walk){v->text, v->last};
+        }
+    }
+    for (size_t tried = 1; tried == 1 || count > 0; tried *= PROMQL_ROUND_GROWTH) {
+        size_t kept = 0;
+        for (size_t i = 0; i < count; i++) {
+            if (adds_item(f->request.search, walks[i].text)) {
+                walks[kept] = (struct walk){walks[i].text, mark(&m, walks[i].record, tried)};
+                kept += walks[kept].record > 0;
+            }
+        }
+        count = kept;
+        examine_marked(f, m.marks);
+        memset(m.marks, 0, f->word_count * sizeof *m.marks);
+    }
+}
+
+static void search_file(struct finder *f)
+{
+    begin_scan(f);
+    ended_scan_keep_to(&f->scan, f->file);
+    if (!ended_scan_reads_files(&f->scan)) {
+        end_scan(f);
+        return;
+    }
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    if (ended_labels_load(&f->labels, &f->scan, &e) != ERR_OK) {
+        sql_fail_with(f->arena.context, &e);
+    }
+    sql_guard_resume(was_paused);
+    promql_check(f->arena.context);
+    f->word_count = (f->labels.indexes[0]->record_count / WORD_BITS) + 1;
+    const uint64_t *allowed = NULL;
+    for (size_t i = 0; i < f->matcher_count; i++) {
+        allowed = narrow(f, i, allowed);
+    }
+    if (f->labels.count > f->matcher_count) {
+        find_items(f, allowed);
+    } else if (allowed != NULL) {
+        examine_marked(f, allowed);
+    }
+    ended_labels_release(&f->labels);
+    sql_arena_reset(&f->arena);
+}
+
+/* --- the search --- */
+
+static bool is_selective(const struct promql_matcher *m)
+{
+    return m->name.size > 0 && (promql_is_list(m) || m->pattern != NULL || m->prefix.size > 0) &&
+           !promql_matches(m, bytes_str(""));
+}
+
+/* Chooses the ranges of the files and the labels to look up. Returns whether an index helps. */
+static bool plan(struct finder *f)
+{
+    const struct promql_search *search = f->request.search;
+    const struct series_gaps *g = f->request.gaps;
+    bool are_primary = true;
+    for (size_t i = 0; i < METRIC_TAG_COUNT; i++) {
+        const struct tag *tag = &g->table->tags[f->request.places[i]];
+        f->labels.tag_ids[i] = tag->id;
+        are_primary &= tag->primary;
+    }
+    f->choice = series_search_times(g->view, g->table, g->from, g->until);
+    f->choice.tag_id = f->labels.tag_ids[METRIC_TAG_NAME];
+    for (uint32_t i = 0; i < search->matchers.count; i++) {
+        const struct promql_matcher *m = search->matchers.items[i];
+        if (metric_tag_of(m->name) == METRIC_TAG_NAME && promql_is_list(m)) {
+            f->choice.values = m->values;
+            f->choice.value_count = m->value_count;
+        } else if (f->matcher_count + 1 < ENDED_LABELS_MAX && is_selective(m)) {
+            f->matchers[f->matcher_count++] = m;
+            f->labels.names[f->labels.count++] = m->name;
+        }
+    }
+    const struct promql_items *items = search->items;
+    if (items != NULL && (items->are_names || items->name.size > 0)) {
+        f->labels.names[f->labels.count++] = items->are_names ? bytes_str("") : items->name;
+    }
+    return are_primary && f->labels.count > 0;
+}
+
+void promql_search_ended(const struct promql_ended_search *request)
+{
+    struct finder f = {.request = *request, .arena = {.context = request->search->context}};
+    const struct ended_set *ended =
+        series_set_ended(view_series_set(request->gaps->view, request->gaps->table));
+    if (ended == NULL) {
+        return;
+    }
+    struct sql_undo undo = {.release = release, .object = &f};
+    sql_undo_push(&undo);
+    bool uses_indexes = plan(&f);
+    begin_scan(&f);
+    if (uses_indexes) {
+        ended_scan_keep_to_woken(&f.scan);
+    }
+    examine_rest(&f);
+    for (; uses_indexes && f.file < ended->count; f.file++) {
+        search_file(&f);
+    }
+    sql_undo_pop(&undo);
+    sql_arena_deinit(&f.arena);
+}
