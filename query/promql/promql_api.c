@@ -100,12 +100,13 @@ static void put_notes(struct json_writer *j, const char *key, struct sql_list no
     }
 }
 
-static void run(struct sql_execution *execution, void *argument)
+static void attempt(struct sql_arena *arena, void *argument)
 {
     struct job *job = argument;
     struct promql_exchange *x = &job->exchange;
     struct json_writer *j = &x->json;
-    x->arena = execution->arena;
+    *x = (struct promql_exchange){x->call, x->path, .arena = arena};
+    buf_reset(&x->call->body);
     *j = (struct json_writer){.out = &x->call->body};
     json_begin_object(j);
     json_put_str(j, "status", "success");
@@ -124,7 +125,13 @@ static void run(struct sql_execution *execution, void *argument)
     put_notes(j, "infos", x->notes[PROMQL_INFO]);
     json_end(j);
     json_finish(j);
-    execution->row_count = x->row_count;
+}
+
+static void run(struct sql_execution *execution, void *argument)
+{
+    struct job *job = argument;
+    promql_run_attempts(execution, attempt, job);
+    execution->row_count = job->exchange.row_count;
 }
 
 /* Sets the session's statement_timeout from the request parameter 'timeout'. */

@@ -2,6 +2,7 @@
 #include "promql/promql_api.h"
 
 #include "promql/test/promql_fixture.h"
+#include "sql/session/session_state.h"
 
 #define DATA(text) "{'status':'success','data':" text "}"
 #define EXPECT_ERROR(f, body, want_status, part)                                                   \
@@ -176,6 +177,45 @@ TEST(promql_api, a_query_stops_at_the_memory_limit_and_gives_all_back)
     promql_fixture_close(&f);
 }
 
+/* Another statement releases a little of its memory in each pause. */
+static void release_in_pause(void *self, uint64_t ms)
+{
+    (void)ms;
+    REQUIRE(atomic_fetch_sub(&node_of(self)->pool.used, 1024) >= 1024);
+}
+
+static void count_pause(void *self, uint64_t ms)
+{
+    node_of(self)->monotonic_ms += ms;
+}
+
+TEST(promql_api, a_query_waits_a_bounded_time_for_memory_that_others_hold)
+{
+    const char *text = "max_over_time(sum(requests_total)[10m:200ms])";
+    struct promql_fixture f;
+    promql_fixture_open(&f);
+    struct session_node *node = &f.session.node;
+    size_t used = node->pool.used;
+    size_t busy = (4 * LIMIT_MIB) - (100 * LIMIT_KIB);
+    uint64_t begin_ms = node->monotonic_ms;
+    f.client->session->backend.pause = count_pause;
+    node->pool.limit = (size_t)4 * LIMIT_MIB;
+    EXPECT_ERROR(&f, query(&f, "max_over_time(sum(requests_total)[10m:5ms])"), 503, "memory");
+    EXPECT_UINT(node->monotonic_ms, begin_ms); /* that query would not fit alone */
+    node->pool.used = busy;
+    EXPECT_ERROR(&f, query(&f, text), 503, "all statements together");
+    EXPECT_UINT(node->monotonic_ms, begin_ms + 10000);
+    EXPECT_UINT(node->pool.used, busy);
+    EXPECT_ERROR(&f, PROMQL_ASK(&f, "query", {"query", text}, {"time", "600"}, {"timeout", "1s"}),
+                 503, "timeout");
+    EXPECT(node->monotonic_ms < begin_ms + 11100);
+    f.client->session->backend.pause = release_in_pause;
+    EXPECT_STR(query(&f, text),
+               DATA("{'resultType':'vector','result':[{'metric':{},'value':[600,'3600']}]}"));
+    node->pool.used = used;
+    promql_fixture_close(&f);
+}
+
 TEST(promql_api, memory_follows_the_steps_in_which_a_series_lives)
 {
     static const char *const queries[][2] = {
@@ -185,6 +225,8 @@ TEST(promql_api, memory_follows_the_steps_in_which_a_series_lives)
         {"count(mem and mem or mem)", "2"},
         {"sum(topk(1, mem))", "3"},
         {"quantile(0.5, mem)", "3"},
+        {"sum(count_values by (pod) (`v`, mem))", "2"},
+        {"sum(max_over_time(sum by (pod) (mem)[150s:30s]) and on (pod) mem)", "6"},
         {"count(histogram_quantile(0.5, mem))", "2"},
     };
     struct promql_fixture f;

@@ -14,6 +14,9 @@ enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB };
 /* The node's memory pool is asked once for this many bytes, because it reads many counters. */
 enum { LOAN_SIZE = 256 * LIMIT_KIB };
 
+/* Sessions may hold this share of a pool although no other statement runs. */
+enum { IDLE_SHARE = 16 };
+
 /* Precedes the data of every allocation. */
 struct sql_block {
     struct sql_block *previous; /* in the context's list of all blocks */
@@ -166,7 +169,12 @@ bool sql_take_memory(struct sql_context *c, size_t size)
     }
     const struct sql_memory_pool *full = sql_pool_resize(c->settings->pool, 0, size);
     if (full != NULL) {
-        return sql_fail_pool(c, full);
+        sql_fail_pool(c, full);
+        if (full == &whole_node ||
+            c->memory_used + size <= full->limit - (full->limit / IDLE_SHARE)) {
+            sql_set_cause(c, SQL_CAUSE_MEMORY_IN_USE);
+        }
+        return false;
     }
     add_used(c, size);
     return true;
