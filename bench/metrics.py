@@ -5,17 +5,20 @@ peak memory while they ingest, disk space after compaction, and PromQL."""
 import contextlib
 import http.client
 import json
+import math
 import os
 import shutil
+import signal
 import statistics
 import sys
 import time
 import urllib.parse
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from typing import NamedTuple
 
 import fleet
 import metrics_queries
-from metrics_load import HEADERS, Requests, record
+from metrics_load import HEADERS, Requests, Sequel, arriving, record
 from metrics_queries import FIND_POD, Query
 from nodes import Failure
 from peers import VictoriaMetrics, installed, memory_of, processor_seconds
@@ -29,6 +32,9 @@ RATE_TARGETS = {1: 2.0, 3: 1.0}  # by the number of nodes
 MEAN_TARGET = 0.7
 QUERY_TARGET = 2.0
 CPU_TIME = "--cpu-time" in sys.argv
+WARM_ONLY = "--warm-only" in sys.argv
+ARRIVAL_RUNS = 3
+REPEATED_SECONDS_MAX = 0.5
 
 
 class Ours(fleet.Tidemark):
@@ -36,6 +42,10 @@ class Ours(fleet.Tidemark):
 
     def pids(self) -> list[int]:
         return [process.pid for process in self.cluster.processes]
+
+    def stop(self) -> None:
+        for i in range(self.cluster.count):
+            self.cluster.stop(i, signal.SIGTERM)
 
 
 class Theirs(VictoriaMetrics):
@@ -81,21 +91,39 @@ def cpu_seconds(side: Side) -> float:
     return float(sum(map(processor_seconds, side.pids())))
 
 
-def ask(side: Side, path: str, runs: int = 1) -> tuple[float, bytes]:
-    """The median of the milliseconds, and the answer."""
-    clock = (lambda: cpu_seconds(side)) if CPU_TIME else time.perf_counter
+class Timing(NamedTuple):
+    wall_ms: float
+    cpu_ms: float
+    answer: bytes
+
+    @property
+    def ms(self) -> float:
+        return self.cpu_ms if CPU_TIME else self.wall_ms
+
+
+def time_path(side: Side, path: str, runs: int, seconds_max: float = math.inf) -> Timing:
+    """The medians of the runs. They end early once they have taken that long."""
     times = []
     connection = http.client.HTTPConnection(side.address, timeout=fleet.LOAD_SECONDS)
     with contextlib.closing(connection):
         for _ in range(runs):
-            begin = clock()
+            cpu, begin = cpu_seconds(side), time.perf_counter()
             connection.request("GET", side.api + path)
             response = connection.getresponse()
             answer = response.read()
-            times.append((clock() - begin) * 1000)
+            times.append((time.perf_counter() - begin, cpu_seconds(side) - cpu))
             if response.status != 200:
                 raise Failure(f"{side.name}: {path}: {answer[:300]!r}")
-    return statistics.median(times), answer
+            if sum(wall_s for wall_s, _ in times) > seconds_max:
+                break
+    wall_s, cpu_s = map(statistics.median, zip(*times))
+    return Timing(wall_s * 1000, cpu_s * 1000, answer)
+
+
+def ask(side: Side, path: str, runs: int = 1) -> tuple[float, bytes]:
+    """The median of the milliseconds, and the answer."""
+    timing = time_path(side, path, runs)
+    return timing.ms, timing.answer
 
 
 def ingest(side: Side, load: Requests) -> tuple[float, float, float]:
@@ -130,6 +158,36 @@ def time_queries(figures: Figures, sides: list[Side], load: Requests) -> None:
         time_query(figures, sides, query, 1.0 if query.name == FIND_POD else None)
 
 
+def time_pass(figures: Figures, sides: list[Side], queries: list[Query], when: str,
+              ask_all: Callable[[Side], list[Timing]]) -> None:
+    results = [ask_all(side) for side in sides]
+    for query, ours, theirs in zip(queries, *results):
+        metrics_queries.compare(query, ours.answer, theirs.answer)
+        figures.add(f"{query.name}, {when}", "ms", None, ours.ms, theirs.ms)
+    figures.add(f"geometric mean, {when}", "ms", None,
+                *(statistics.geometric_mean(t.ms for t in each) for each in results))
+
+
+def time_disturbed(figures: Figures, sides: list[Side], queries: list[Query],
+                   sequel: fleet.Lines) -> None:
+    """Times each query's first run after one restart, and its runs while the sequel arrives."""
+    def after_start(side: Side) -> list[Timing]:
+        side.stop()
+        side.start()
+        return [time_path(side, query.path, 1) for query in queries]
+
+    def beside_writes(side: Side) -> list[Timing]:
+        with arriving(side.address, side.api + "write", sequel):
+            return [time_path(side, q.path, ARRIVAL_RUNS, REPEATED_SECONDS_MAX) for q in queries]
+
+    for side in sides:
+        if isinstance(side, Ours):  # settle() has made checkpoints frequent
+            side.cluster.run("settings", "reset", "checkpoint_completion_target")
+            side.cluster.run("settings", "reset", "ts.wal.checkpoint_interval")
+    time_pass(figures, sides, queries, "first after a start", after_start)
+    time_pass(figures, sides, queries, "while samples arrive", beside_writes)
+
+
 def add_ingest(figures: Figures, count: int, ours: tuple[float, ...],
                theirs: tuple[float, ...]) -> None:
     nodes = "one node" if count == 1 else "three nodes"
@@ -139,7 +197,8 @@ def add_ingest(figures: Figures, count: int, ours: tuple[float, ...],
     figures.add(f"peak memory, {nodes}", "MiB", 1.0 if count == 1 else None, ours[2], theirs[2])
 
 
-def run_round(figures: Figures, programs: str, folder: str, load: Requests, three: bool) -> None:
+def run_round(figures: Figures, programs: str, folder: str, load: Requests,
+              sequel: Requests | None, three: bool) -> None:
     with running(Theirs(os.path.join(folder, "peer"))) as peer:
         theirs, their_size = ingest(peer, load), peer.settle()
         with running(Ours(os.path.join(folder, "one"), programs)) as node:
@@ -148,6 +207,9 @@ def run_round(figures: Figures, programs: str, folder: str, load: Requests, thre
                         their_size / load.values)
             time_queries(figures, [node, peer], load)
             check_samples(node, load)
+            if sequel:
+                queries = metrics_queries.dashboards(load) + metrics_queries.lookups(load)
+                time_disturbed(figures, [node, peer], queries, sequel)
     if three:
         with running(Ours(os.path.join(folder, "three"), programs, 3)) as cluster:
             add_ingest(figures, 3, ingest(cluster, load), theirs)
@@ -165,11 +227,12 @@ def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None
     for name in [part for part in parts if part in LOADS] or list(LOADS):
         series, seconds = LOADS[name]
         load = Requests(programs, inputs, recording, int(series * scale), seconds)
+        sequel = None if WARM_ONLY else Sequel(programs, recording, load)
         figures = Figures()
         for number in range(rounds_or(1)):
             print(f"bench: {name}, {load.series:,} series, {load.values:,} samples, "
                   f"round {number + 1}", file=sys.stderr)
-            run_round(figures, programs, folder, load, "three" in parts)
+            run_round(figures, programs, folder, load, sequel, "three" in parts)
         figures.report(report, name)
 
 

@@ -2,9 +2,12 @@
 """The loads of metrics.py: real scrapes of a node exporter and of Prometheus, copied to the pods of
 an invented Kubernetes cluster, as remote write requests in a file."""
 
+import concurrent.futures
+import contextlib
 import dataclasses
 import decimal
 import hashlib
+import http.client
 import itertools
 import json
 import math
@@ -14,6 +17,7 @@ import re
 import shutil
 import struct
 import subprocess
+import threading
 import time
 from collections.abc import Iterator
 
@@ -26,6 +30,8 @@ INTERVAL_S = 30  # as in kube-prometheus
 REQUEST_SAMPLES = 10_000  # as vmagent sends them
 RECORDING_PAUSE_S = 0.05
 NAMESPACES = 10
+ARRIVING_PER_S = 100_000
+SEQUEL_SAMPLES = 3_000_000
 DAY_S = 86400
 HEADERS = {"content-type": "application/x-protobuf", "content-encoding": "snappy",
            "x-prometheus-remote-write-version": "0.1.0"}
@@ -177,3 +183,44 @@ class Requests(fleet.Lines):
         with open(self.path, "wb") as file:
             subprocess.run([generator], input=b"".join(plan), stdout=file, check=True)
         return sum(map(len, targets))
+
+
+class Sequel(Requests):
+    """Later scrapes of the series of a load."""
+
+    def __init__(self, programs: str, recording: Recording, load: Requests) -> None:
+        self.load = load
+        os.makedirs(folder := f"{load.path}-sequel", exist_ok=True)
+        seconds = min(load.seconds, math.ceil(SEQUEL_SAMPLES / load.series) * INTERVAL_S)
+        super().__init__(programs, folder, recording, load.series, seconds)
+
+    def choose_start_s(self) -> int:
+        return int(self.load.end_s) + INTERVAL_S
+
+
+@contextlib.contextmanager
+def arriving(address: str, path: str, load: fleet.Lines) -> Iterator[None]:
+    """Sends the load at a fixed rate meanwhile, and begins again at its end."""
+    has_ended = threading.Event()
+    interval_s = load.values / (len(load.offsets) - 1) / ARRIVING_PER_S
+
+    def send() -> None:
+        connection = http.client.HTTPConnection(address, timeout=fleet.LOAD_SECONDS)
+        due = time.monotonic()
+        with contextlib.closing(connection), open(load.path, "rb") as file:
+            for begin, end in itertools.cycle(itertools.pairwise(load.offsets)):
+                body = os.pread(file.fileno(), end - begin, begin)[load.header_size:]
+                status, text = fleet.post(connection, path, body, HEADERS)
+                if status != 204:
+                    raise Failure(f"{address}{path}: {status} {text[:200]}")
+                due += interval_s
+                if has_ended.wait(due - time.monotonic()):
+                    return
+
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        sender = pool.submit(send)
+        try:
+            yield
+        finally:
+            has_ended.set()
+        sender.result()

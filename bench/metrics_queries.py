@@ -15,6 +15,7 @@ WINDOW_S = 300
 STEPS_MAX = 360
 DIGITS_TOLERANCE = 1e-9  # VictoriaMetrics keeps 12 digits
 RATE_TOLERANCE = 0.25  # it does not extrapolate, and uses the sample before a window
+RATES = ("rate", "increase", "changes")
 
 NODE = f'instance="{target_labels(3)["instance"]}",job="node-exporter"'
 POD = f'pod="{target_labels(4)["pod"]}"'
@@ -73,7 +74,7 @@ class Query:
 
 def make_query(name: str, endpoint: str, parameters: dict[str, Any]) -> Query:
     return Query(name, f"{endpoint}?{urllib.parse.urlencode(parameters)}",
-                 "rate(" in parameters.get("query", ""))
+                 any(f"{name}(" in parameters.get("query", "") for name in RATES))
 
 
 def dashboards(load: Requests) -> list[Query]:
