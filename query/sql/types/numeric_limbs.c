@@ -2,6 +2,9 @@
 /* Multi-precision arithmetic in base 10^9, for the coefficients of numeric values. */
 #include "sql/types/numeric_parts.h"
 
+/* The remainder of a divisor with this many limbs fits in 128 bits with one more limb. */
+enum { WIDE_DIVISOR_LIMBS_MAX = 3 };
+
 static uint32_t divide_small(struct limbs *w, uint32_t divisor)
 {
     uint64_t rest = 0;
@@ -72,11 +75,34 @@ static double leading(const struct limbs *w, uint32_t top)
     return value;
 }
 
+static void divide_wide(struct limbs *x, const struct limbs *y, struct limbs *rest)
+{
+    sql_wide divisor = 0;
+    for (uint32_t i = y->count; i-- > 0;) {
+        divisor = (divisor * BASE) + y->limbs[i];
+    }
+    CHECK(divisor > 0);
+    sql_wide left = 0;
+    for (uint32_t i = x->count; i-- > 0;) {
+        left = (left * BASE) + x->limbs[i];
+        x->limbs[i] = left < divisor ? 0 : (uint32_t)(left / divisor);
+        left -= divisor * x->limbs[i];
+    }
+    for (; left > 0; left /= BASE) {
+        rest->limbs[rest->count++] = (uint32_t)(left % BASE);
+    }
+    limbs_trim(x);
+}
+
 void limbs_divide(struct limbs *x, const struct limbs *y, struct limbs *rest)
 {
     rest->count = 0;
     if (y->count == 1) {
         limbs_multiply_add(rest, 1, divide_small(x, y->limbs[0]));
+        return;
+    }
+    if (y->count <= WIDE_DIVISOR_LIMBS_MAX) {
+        divide_wide(x, y, rest);
         return;
     }
     for (uint32_t i = x->count; i-- > 0;) {

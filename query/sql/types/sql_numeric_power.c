@@ -10,9 +10,12 @@ enum {
     DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
     SIGNIFICANT_DIGITS = 16,
     GUARD_DIGITS = 12,
+    SMALL_SQUARE_DIGITS_MAX = 48, /* see small_root() */
     /* A safety limit on series terms and iterations, which converge much earlier. */
     ROUNDS_MAX = 2 * DIGITS_MAX,
 };
+
+__extension__ typedef unsigned __int128 unsigned_wide;
 
 static int32_t larger(int32_t a, int32_t b)
 {
@@ -166,9 +169,43 @@ static const struct sql_numeric *logarithm(struct sql_arena *a, const struct sql
     return sql_numeric_multiply(a, sum, integer(a, factor));
 }
 
+/* Returns the rounded square root of a positive number, or NULL if it has too many digits.
+ *
+ * A double gives 14 digits of the root. The square of that estimate differs from the number by less
+ * than 2^127, so arithmetic modulo 2^128 finds the exact difference, which Newton's method removes. */
+static const struct sql_numeric *small_root(struct sql_arena *a, const struct sql_numeric *x,
+                                            int32_t scale)
+{
+    int32_t shift = (2 * scale) - sql_numeric_scale(x);
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || is_zero(x) || sql_numeric_is_negative(x) ||
+        shift < 0 || sql_numeric_magnitude(x) + (2 * scale) > SMALL_SQUARE_DIGITS_MAX) {
+        return NULL;
+    }
+    unsigned_wide square = 0;
+    double real = 0;
+    for (uint32_t i = sql_numeric_limb_count(x); i-- > 0;) {
+        square = (square * SQL_NUMERIC_BASE) + sql_numeric_limb(x, i);
+        real = (real * (double)SQL_NUMERIC_BASE) + sql_numeric_limb(x, i);
+    }
+    for (; shift > 0; shift -= SQL_POWER_COUNT - 1) {
+        int64_t factor = sql_powers_of_ten[shift < SQL_POWER_COUNT ? shift : SQL_POWER_COUNT - 1];
+        square *= (uint64_t)factor;
+        real *= (double)factor;
+    }
+    sql_wide y = (sql_wide)sqrt(real);
+    y += (sql_wide)(square - ((unsigned_wide)y * (unsigned_wide)y)) / (2 * y);
+    sql_wide rest = (sql_wide)(square - ((unsigned_wide)y * (unsigned_wide)y));
+    /* Now y is off by at most one. It is the nearest integer if -y < rest <= y. */
+    return sql_numeric_of(a, y + (rest > y ? 1 : 0) - (rest <= -y ? 1 : 0), scale);
+}
+
 const struct sql_numeric *sql_numeric_root_to(struct sql_arena *a, const struct sql_numeric *x,
                                               int32_t scale)
 {
+    const struct sql_numeric *small = small_root(a, x, scale);
+    if (small != NULL) {
+        return small;
+    }
     struct sql_arena scratch = {.context = a->context};
     const struct sql_numeric *y = root(&scratch, x, scale + GUARD_DIGITS);
     /* Avoid double rounding: the root may have been rounded up to exactly halfway between two
