@@ -14,7 +14,8 @@ enum {
     SPARSE_CAPACITY_MAX = 64 * 1024, /* a smaller table is kept emptier, for fewer collisions */
     CACHED_CAPACITY_MAX = 64 * 1024, /* entries of a larger table are prefetched */
     PREFETCH_DISTANCE = 24,
-    RUN_LENGTH_MIN = 16, /* average length from which runs of equal keys are worth finding */
+    RUN_LENGTH_MIN = 16,      /* average length from which runs of equal keys are worth finding */
+    SHORT_TEXT_SIZE_MAX = 64, /* texts up to this size are hashed and compared without a call */
 };
 
 #define COLLIDED (SQL_NO_ROW - 1)
@@ -131,24 +132,62 @@ static uint64_t word_of_real(union sql_value value)
     return __builtin_expect(is_special, 0) ? size != 0 : (uint64_t)value.integer;
 }
 
-/* Hashes a text column. Prefetches, because texts that a join has stored are scattered in memory.
- * Caches hashes by address, because repeated texts mostly share one. */
-static void hash_texts(struct lookup *l, enum sql_type type, const union sql_value *values)
+static inline uint64_t word_at(const uint8_t *data, size_t size)
 {
-    enum { SLOT_BITS = 7 };
-    const struct bytes *known[1 << SLOT_BITS] = {0};
-    uint64_t words[1 << SLOT_BITS] = {0};
-    for (size_t i = 0; i < l->count; i++) {
-        if (i + PREFETCH_DISTANCE < l->count) {
-            __builtin_prefetch(values[l->rows[i + PREFETCH_DISTANCE]].text);
+    uint64_t word = 0;
+    memcpy(&word, data, size);
+    return word;
+}
+
+/* Returns a word that has the last 8 bytes of a text, or all bytes of a shorter one. */
+static inline uint64_t last_word(struct bytes text)
+{
+    if (text.size >= 8) {
+        return word_at(text.data + text.size - 8, 8);
+    }
+    if (text.size >= 4) {
+        return word_at(text.data, 4) << 32 ^ word_at(text.data + text.size - 4, 4);
+    }
+    return text.size == 0 ? 0
+                          : (uint64_t)text.data[0] << 16 | (uint64_t)text.data[text.size / 2] << 8 |
+                                text.data[text.size - 1];
+}
+
+static inline uint64_t hash_text(enum sql_type type, union sql_value value)
+{
+    struct bytes text = type == SQL_BPCHAR ? sql_unpadded(*value.text) : *value.text;
+    if (text.size > SHORT_TEXT_SIZE_MAX || type == SQL_JSONB) {
+        return sql_hash(type, value);
+    }
+    uint64_t hash = text.size * 0x9e3779b97f4a7c15U;
+    for (size_t at = 0; at + 8 < text.size; at += 8) {
+        hash = mix(hash, word_at(text.data + at, 8));
+    }
+    return mix(hash, last_word(text));
+}
+
+/* The bytes of a stored text follow its header, and often reach into the next cache line. */
+static inline void prefetch_text(union sql_value value)
+{
+    __builtin_prefetch(value.text);
+    __builtin_prefetch((const void *)((uintptr_t)value.text + (3 * sizeof *value.text) - 1));
+}
+
+/* Hashes a text column. Prefetches, because texts that a join has stored are scattered in memory. */
+static void hash_texts(struct lookup *l, enum sql_type type, struct sql_vector v)
+{
+    const struct bytes *previous = NULL;
+    uint64_t word = 0;
+    for (size_t i = 0, count = l->count; i < count; i++) {
+        prefetch_text(v.values[l->rows[i]]);
+    }
+    for (size_t i = 0, count = l->count; i < count; i++) {
+        const struct bytes *text = sql_is_null(v, l->rows[i]) ? NULL : v.values[l->rows[i]].text;
+        if (text != previous) {
+            word = text != NULL ? hash_text(type, (union sql_value){.text = text}) : 0;
+            previous = text;
         }
-        union sql_value key = values[l->rows[i]];
-        size_t slot = mix(0, (uint64_t)key.integer) >> (64 - SLOT_BITS);
-        if (known[slot] != key.text) {
-            known[slot] = key.text;
-            words[slot] = sql_hash(type, key);
-        }
-        l->hashes[i] = mix(l->hashes[i], words[slot]);
+        l->hashes[i] = mix(l->hashes[i], word);
     }
 }
 
@@ -168,8 +207,8 @@ static void hash_column(struct lookup *l, size_t k)
         }
         return;
     }
-    if (v.nulls == NULL && storage == SQL_AS_TEXT && count > PREFETCH_DISTANCE) {
-        hash_texts(l, type, v.values);
+    if (storage == SQL_AS_TEXT) {
+        hash_texts(l, type, v);
         return;
     }
     struct sql_datum previous = {.null = true};
@@ -226,12 +265,38 @@ static bool are_equal(enum sql_type type, struct sql_datum a, struct sql_datum b
     return a.value.integer == b.value.integer || sql_compare(type, a.value, b.value) == 0;
 }
 
-static void prefetch_texts(const struct lookup *l, size_t k)
+static inline bool are_same_short_texts(struct bytes a, struct bytes b)
+{
+    if (a.size != b.size || a.size > SHORT_TEXT_SIZE_MAX) {
+        return false;
+    }
+    uint64_t difference = last_word(a) ^ last_word(b);
+    for (size_t at = 0; at + 8 < a.size; at += 8) {
+        difference |= word_at(a.data + at, 8) ^ word_at(b.data + at, 8);
+    }
+    return difference == 0;
+}
+
+static void compare_texts(struct lookup *l, size_t k)
 {
     const struct sql_rows_column *c = &l->table->keys.columns[k];
-    size_t count = sql_type_storage(c->type) == SQL_AS_TEXT ? l->count : 0;
+    const struct sql_vector v = l->keys[k];
+    union sql_value stored[SQL_LIMIT_BATCH_ROWS]; /* a stored null has the address NULL */
+    size_t count = l->count;
     for (size_t i = 0; i < count; i++) {
-        __builtin_prefetch(c->values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0].text);
+        stored[i] = c->values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0];
+        prefetch_text(stored[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (l->numbers[i] >= COLLIDED) {
+            continue;
+        }
+        struct sql_datum a = {stored[i], stored[i].text == NULL};
+        struct sql_datum b = sql_datum_at(v, l->rows[i]);
+        if ((a.null || b.null || !are_same_short_texts(*a.value.text, *b.value.text)) &&
+            !are_equal(c->type, a, b)) {
+            l->numbers[i] = COLLIDED;
+        }
     }
 }
 
@@ -250,6 +315,9 @@ static void compare_column(struct lookup *l, size_t k)
         if (number < COLLIDED && stored.values[number].integer != v.values[l->rows[i]].integer) {
             l->numbers[i] = COLLIDED;
         }
+    }
+    for (size_t i = 0; !by_bits && i < count; i++) {
+        __builtin_prefetch(&stored.values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0]);
     }
     /* The last two pointers whose values compared equal, to avoid repeating that comparison. */
     union sql_value pair[2] = {{0}, {0}};
@@ -318,8 +386,8 @@ static void find_batch(struct lookup *l, bool add)
     hash_rows(l);
     find_candidates(l);
     for (size_t k = 0; k < stored->width && stored->count > 0; k++) {
-        prefetch_texts(l, k);
-        compare_column(l, k);
+        bool is_text = sql_type_storage(stored->columns[k].type) == SQL_AS_TEXT;
+        (is_text ? compare_texts : compare_column)(l, k);
     }
     l->added_count = 0;
     bool has_open = sql_loop_largest_row(l->numbers, l->count) >= COLLIDED;

@@ -76,20 +76,14 @@ void sql_rows_trim(struct sql_rows *r)
     }
 }
 
-static bool are_short(const union sql_value *numbers, const uint32_t *selection, size_t count)
+/* Whether stored values, of which a null is 0, point to nothing that must be copied. */
+static bool are_self_contained(enum sql_type type, const union sql_value *values, size_t count)
 {
     bool all = true;
-    for (size_t i = 0; i < count; i++) {
-        all &= sql_numeric_is_short(numbers[selection != NULL ? selection[i] : i].numeric);
+    for (size_t i = 0; type == SQL_NUMERIC && i < count; i++) {
+        all &= values[i].integer == 0 || sql_numeric_is_short(values[i].numeric);
     }
-    return all;
-}
-
-static void prefetch_texts(const union sql_value *values, const uint32_t *selection, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        __builtin_prefetch(values[selection != NULL ? selection[i] : i].text);
-    }
+    return type == SQL_NUMERIC ? all : sql_is_by_value(sql_type_storage(type));
 }
 
 /* A cache of the short texts already copied from a batch, so that duplicates share one copy. */
@@ -114,61 +108,62 @@ static union sql_value copy_text(struct sql_arena *a, struct short_texts *known,
     return (union sql_value){.text = *copy};
 }
 
-/* Copies values one by one. Repeated short texts and repeated pointers, such as a tag or the text
- * of a joined row, mostly share one copy. */
-static void append_each(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
-                        const uint32_t *selection, size_t count)
+/* Replaces pointers by those of copies. Repeated short texts and repeated pointers, such as a tag or
+ * the text of a joined row, mostly share one copy. */
+static void copy_objects(struct sql_arena *a, enum sql_type type, union sql_value *values,
+                         size_t count)
 {
     struct {
         union sql_value source, copy;
     } known[1 << SLOT_BITS];
-    bool by_pointer = !sql_is_by_value(sql_type_storage(column->type));
-    size_t mask = by_pointer && count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
+    size_t mask = count > FEW_ROWS ? SQL_COUNT(known) - 1 : 0;
     memset(known, 0, (mask + 1) * sizeof *known);
     struct short_texts texts;
     texts.credit = 0;
-    if (mask > 0 && sql_type_storage(column->type) == SQL_AS_TEXT) {
-        prefetch_texts(v.values, selection, count);
+    if (mask > 0 && sql_type_storage(type) == SQL_AS_TEXT) {
+        for (size_t i = 0; i < count; i++) {
+            __builtin_prefetch(values[i].text);
+        }
         texts = (struct short_texts){.credit = FEW_ROWS};
     }
-    for (size_t i = 0; i < count; i++) {
-        struct sql_datum datum = sql_datum_at(v, selection != NULL ? selection[i] : i);
-        union sql_value value = datum.null ? sql_integer(0) : datum.value;
-        if (by_pointer && !datum.null && !sql_failed(r->arena.context)) {
-            size_t slot = (uint64_t)value.integer * 0x9e3779b97f4a7c15U >> (64 - SLOT_BITS) & mask;
-            if (known[slot].source.integer != value.integer) {
-                known[slot].source = value;
-                known[slot].copy = texts.credit > 0 ? copy_text(&r->arena, &texts, *value.text)
-                                                    : sql_copy(&r->arena, column->type, value);
-            }
-            value = known[slot].copy;
+    for (size_t i = 0; i < count && !sql_failed(a->context); i++) {
+        union sql_value value = values[i];
+        if (value.integer == 0) {
+            continue;
         }
-        column->nulls[r->count + i] = datum.null;
-        column->values[r->count + i] = value;
-        column->has_nulls |= datum.null;
+        size_t slot = (uint64_t)value.integer * 0x9e3779b97f4a7c15U >> (64 - SLOT_BITS) & mask;
+        if (known[slot].source.integer != value.integer) {
+            known[slot].source = value;
+            known[slot].copy =
+                texts.credit > 0 ? copy_text(a, &texts, *value.text) : sql_copy(a, type, value);
+        }
+        values[i] = known[slot].copy;
     }
 }
 
+/* A null is stored with the value 0, on which the key table relies. */
 static void append_column(struct sql_rows *r, struct sql_rows_column *column, struct sql_vector v,
                           const uint32_t *selection, size_t count)
 {
     union sql_value *values = column->values + r->count;
-    uint8_t *nulls = column->nulls + r->count;
-    bool by_pointer = !sql_is_by_value(sql_type_storage(column->type));
-    if (column->type == SQL_NUMERIC && v.nulls == NULL) {
-        by_pointer = !are_short(v.values, selection, count);
+    uint8_t *nulls = memset(column->nulls + r->count, 0, count);
+    if (selection == NULL) {
+        memcpy(values, v.values, count * sizeof *values);
     }
-    if (!by_pointer && v.nulls == NULL) {
-        if (selection == NULL) {
-            memcpy(values, v.values, count * sizeof *values);
-        }
-        for (size_t i = 0; selection != NULL && i < count; i++) {
-            values[i] = v.values[selection[i]];
-        }
-        memset(nulls, 0, count);
-        return;
+    for (size_t i = 0; selection != NULL && i < count; i++) {
+        values[i] = v.values[selection[i]];
     }
-    append_each(r, column, v, selection, count);
+    size_t null_count = 0;
+    for (size_t i = 0; v.nulls != NULL && i < count; i++) {
+        uint8_t null = v.nulls[selection != NULL ? selection[i] : i] != 0;
+        nulls[i] = null;
+        values[i].integer &= (int64_t)null - 1;
+        null_count += null;
+    }
+    column->has_nulls |= null_count > 0;
+    if (null_count < count && !are_self_contained(column->type, values, count)) {
+        copy_objects(&r->arena, column->type, values, count);
+    }
 }
 
 void sql_rows_append(struct sql_rows *r, const struct sql_vector *vectors,
@@ -239,9 +234,12 @@ struct sql_vector sql_gather(struct sql_arena *a, struct sql_vector v, const uin
     }
     for (size_t i = 0; is_padded && i < count; i++) {
         values[i] = selection[i] != SQL_NO_ROW ? v.values[selection[i]] : sql_integer(0);
-    }
-    for (size_t i = 0; nulls != NULL && i < count; i++) {
         nulls[i] = selection[i] == SQL_NO_ROW || sql_is_null(v, selection[i]);
+    }
+    size_t flagged = v.nulls != NULL ? unpadded : 0;
+#pragma GCC unroll 4
+    for (size_t i = 0; i < flagged; i++) {
+        nulls[i] = v.nulls[selection[i]];
     }
     return (struct sql_vector){values, nulls};
 }
