@@ -190,12 +190,9 @@ static void share_call(struct sharing *s, struct sql_plan_call *call)
     call->call = sql_expr_with(s->binder->program, call->call, args);
 }
 
-static bool repeats_volatile_input(const struct sql_plan *aggregation, struct sql_plan_call *call)
+static bool repeats_volatile_input(struct sql_plan_call *call)
 {
     bool repeats = false;
-    if (aggregation->sets.count > 1) {
-        sql_call_visit(call, note_volatile, &repeats);
-    }
     for (uint32_t i = 0; i < call->order.count; i++) {
         struct sql_sort_key *key = call->order.items[i];
         if (sql_expr_find(call->call->args, key->value) != SIZE_MAX) {
@@ -208,8 +205,11 @@ static bool repeats_volatile_input(const struct sql_plan *aggregation, struct sq
 void sql_share_volatile_inputs(struct sql_binder *b, struct sql_plan *aggregation)
 {
     bool is_needed = false;
+    if (aggregation->sets.count > 1) { /* each set evaluates its keys and the arguments */
+        sql_plan_visit(aggregation, note_volatile, &is_needed);
+    }
     for (uint32_t i = 0; i < aggregation->calls.count; i++) {
-        is_needed |= repeats_volatile_input(aggregation, aggregation->calls.items[i]);
+        is_needed |= repeats_volatile_input(aggregation->calls.items[i]);
     }
     if (!is_needed || sql_failed(b->context)) {
         return;

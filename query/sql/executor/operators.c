@@ -26,6 +26,9 @@ static const struct sql_operator_type *type_of(const struct sql_plan *plan)
     if (plan->merge.is_used) {
         return &sql_merge_join_operator;
     }
+    if (plan->sets.count > 0) {
+        return &sql_grouping_sets_operator;
+    }
     if (plan->key_filters.count > 0) {
         return &sql_key_filter_operator;
     }

@@ -7,7 +7,7 @@
 /* Whether the top-N step can rank values of this type. */
 static bool has_order_code(enum sql_type type)
 {
-    return sql_type_storage(type) <= SQL_AS_TEXT && sql_orders_as_bytes(type);
+    return sql_type_storage(type) <= SQL_AS_NUMERIC && sql_orders_as_bytes(type);
 }
 
 /* Inserts a top-N step below 'plan', and below the sort of its input if that sort has not been

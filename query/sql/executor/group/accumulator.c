@@ -16,7 +16,7 @@ void sql_accumulator_init(struct sql_accumulator *a, struct sql_operator *op,
                                   .methods = plan->call->function->aggregate,
                                   .blocks = blocks,
                                   .offset = blocks->size,
-                                  .has_groups = op->plan->values.count + op->plan->sets.count > 0};
+                                  .has_groups = op->plan->values.count > 0};
     blocks->size += (a->methods->state_size + 7) / 8 * 8;
     sql_invocation_init(&a->invocation, op, plan->call, &op->arena);
     a->invocation.call.arena = &blocks->arena;
@@ -329,9 +329,10 @@ void sql_accumulator_add(struct sql_accumulator *a, struct sql_grouped rows)
                                   : sql_all_rows(count));
 }
 
-bool sql_accumulator_can_merge(const struct sql_accumulator *a)
+bool sql_call_can_merge(const struct sql_plan_call *call)
 {
-    return a->plan->distinct || (a->plan->order.count == 0 && a->methods->merge != NULL);
+    return call->distinct ||
+           (call->order.count == 0 && call->call->function->aggregate->merge != NULL);
 }
 
 static void merge_distinct(struct sql_accumulator *a, const struct sql_rows *rows,

@@ -23,7 +23,7 @@ size_t sql_ascent_key(const struct sql_operator *op)
 {
     const struct sql_plan *plan = op->plan;
     const struct sql_program *p = op->run->program;
-    if (p->is_volatile || p->has_effects || plan->sets.count > 0 || !is_repeatable(plan->left)) {
+    if (p->is_volatile || p->has_effects || !is_repeatable(plan->left)) {
         return SIZE_MAX;
     }
     for (uint32_t i = 0; i < plan->values.count; i++) {

@@ -1,9 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The operator for hash aggregation.
  *
- * Grouping sets share one hash table: each set adds every row once, with nulls for the keys that it
- * leaves out and its own number.
- *
  * Keys are evaluated and hashed once for each run of rows (key_runs.c). If the input is ordered by
  * some keys, the rows with equal values of those form a cluster. The groups of a cluster are output
  * and forgotten when the next cluster starts. Only the last cluster of a table may overflow, so the
@@ -49,12 +46,14 @@ struct grouping {
     size_t position;            /* the next group to output */
     size_t postponed;           /* rows at the end of the input batch that are not added yet */
     struct sql_vector *resumed; /* the postponed rows, one vector for each input column */
+    bool is_fed;            /* the operator computes one grouping set, and never pulls its input */
+    struct sql_spill *tail; /* with 'is_fed': the rows that follow those that were fed, or NULL */
 };
 
 /* Whether the keys are so simple that looking up each row is cheaper than finding short runs. */
 static bool has_cheap_keys(const struct sql_plan *plan)
 {
-    bool are_cheap = plan->values.count <= 2 && plan->sets.count == 0;
+    bool are_cheap = plan->values.count <= 2;
     for (uint32_t i = 0; i < plan->values.count; i++) {
         are_cheap &= sql_expr_at(plan->values, i)->kind == SQL_EXPR_COLUMN;
     }
@@ -65,8 +64,7 @@ static bool has_cheap_keys(const struct sql_plan *plan)
  * because summing by runs would change the rounding. */
 static bool gains_from_runs(const struct sql_plan *plan)
 {
-    bool gains =
-        plan->calls.count >= SORTED_CALLS_MIN && plan->sets.count + plan->clusters.count == 0;
+    bool gains = plan->calls.count >= SORTED_CALLS_MIN && plan->clusters.count == 0;
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         const struct sql_plan_call *call = plan->calls.items[i];
         gains &= call->call->function->aggregate->step_many != NULL && !call->distinct &&
@@ -87,9 +85,6 @@ static void prepare(struct grouping *g, bool is_copy)
     sql_run_finder_init(&g->finder, op, plan->values, plan->buckets);
     struct sql_list columns = {0};
     sql_list_extend(&op->arena, &columns, plan->values);
-    if (plan->sets.count > 0) {
-        sql_list_add(&op->arena, &columns, &g->blocks.number);
-    }
     sql_rows_init_for(op, &g->groups.keys, columns);
     g->clusters = plan->clusters;
     g->has_cheap_keys = has_cheap_keys(plan);
@@ -101,7 +96,7 @@ static void prepare(struct grouping *g, bool is_copy)
     g->accumulators = sql_new(&op->arena, plan->calls.count, sizeof *g->accumulators);
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         sql_accumulator_init(&g->accumulators[i], op, plan->calls.items[i], &g->blocks);
-        g->slices.is_decided |= !sql_accumulator_can_merge(&g->accumulators[i]);
+        g->slices.is_decided |= !sql_call_can_merge(plan->calls.items[i]);
     }
 }
 
@@ -143,27 +138,6 @@ static void forget_groups(struct grouping *g)
     }
     b->count = 0;
     g->position = 0;
-}
-
-/* The keys of a grouping set. 'values' is NULL for a set without keys. */
-static const struct sql_vector *keys_of_set(struct grouping *g, const struct sql_vector *values,
-                                            size_t set, size_t count)
-{
-    struct sql_operator *op = &g->op;
-    if (op->plan->sets.count == 0) {
-        return values;
-    }
-    uint32_t width = op->plan->values.count;
-    struct sql_vector *keys = sql_take(&op->scratch, (width + 1) * sizeof *keys);
-    const bool *present = op->plan->sets.items[set];
-    for (uint32_t i = 0; i < width; i++) {
-        keys[i] = values != NULL && present[i]
-                      ? values[i]
-                      : sql_repeat(&op->scratch, (struct sql_datum){.null = true}, count);
-    }
-    keys[width] =
-        sql_repeat(&op->scratch, (struct sql_datum){.value = sql_integer((int64_t)set + 1)}, count);
-    return keys;
 }
 
 /* Spills the rows whose group is not in the table, and returns the other rows. */
@@ -328,6 +302,12 @@ static void postpone(struct grouping *g, size_t first, size_t count)
     g->postponed = count - first;
 }
 
+/* While a grouping set is being fed, grouping_sets.c watches its memory. */
+static bool may_spill(const struct grouping *g)
+{
+    return g->op.plan->values.count > 0 && (!g->is_fed || g->tail != NULL);
+}
+
 /* Starts spilling if the table is too large. Ascending dense keys are partitioned by range instead
  * of by hash, so that each partition can use a key array too. */
 static void check_input_overflow(struct grouping *g)
@@ -357,15 +337,13 @@ static void add_batch(struct grouping *g, size_t count, bool stops_at_cluster)
     if (stops_at_cluster) {
         runs.count = count_runs_to_add(g, keys, runs.count);
     }
-    size_t set_count = plan->sets.count > 0 ? plan->sets.count : 1;
-    for (size_t set = 0; set < set_count && runs.count > 0 && !sql_failed(op->run->context);
-         set++) {
-        add_runs(g, keys_of_set(g, keys, set, runs.count), runs);
+    if (runs.count > 0 && !sql_failed(op->run->context)) {
+        add_runs(g, keys, runs);
     }
     size_t added = runs.starts != NULL ? runs.starts[runs.count] : runs.count;
     if (added < count) {
         postpone(g, added, count);
-    } else if (plan->values.count > 0) {
+    } else if (may_spill(g)) {
         check_input_overflow(g);
     }
     sql_arena_reset(&op->scratch);
@@ -387,14 +365,19 @@ static size_t add_slice_batch(struct sql_operator *op, size_t count)
     return sql_overflow_is_on(&g->overflow) ? SIZE_MAX : size;
 }
 
-static void merge_slice(struct sql_operator *op, struct sql_operator *copy)
+void sql_groups_merge(struct sql_operator *op, struct sql_operator *source)
 {
     struct grouping *g = (struct grouping *)op;
-    const struct grouping *other = (const struct grouping *)copy;
+    const struct grouping *other = (const struct grouping *)source;
     const struct sql_rows *rows = &other->groups.keys;
-    struct sql_vector *keys = sql_take(&op->scratch, rows->width * sizeof *keys);
-    for (size_t i = 0; i < rows->width; i++) {
-        keys[i] = sql_rows_vector(rows, i, 0);
+    if (rows->count == 0) {
+        return;
+    }
+    struct sql_vector *keys = sql_take(&op->scratch, g->groups.keys.width * sizeof *keys);
+    for (size_t i = 0; i < g->groups.keys.width; i++) {
+        size_t index = sql_expr_find(source->plan->defined, op->plan->defined.items[i]);
+        CHECK(index < rows->width);
+        keys[i] = sql_rows_vector(rows, index, 0);
     }
     uint32_t *numbers = sql_resize(op->run->context, NULL, rows->count * sizeof *numbers);
     add_groups(g, keys, rows->count, numbers);
@@ -469,6 +452,17 @@ static size_t pull_ascending(struct grouping *g)
 
 /* --- filling the table --- */
 
+static size_t read_tail(struct grouping *g)
+{
+    const struct sql_vector *vectors = NULL;
+    size_t count =
+        g->tail != NULL && sql_continue(g->op.run->context) ? sql_spill_read(g->tail, &vectors) : 0;
+    if (count > 0) {
+        sql_emit_selected(&g->op, g->op.plan->left->columns, vectors, NULL, count);
+    }
+    return count;
+}
+
 static size_t next_input(struct grouping *g)
 {
     struct sql_operator *op = &g->op;
@@ -478,39 +472,25 @@ static size_t next_input(struct grouping *g)
         sql_emit_selected(op, op->plan->left->columns, g->resumed, NULL, count);
         return count;
     }
+    if (g->is_fed) {
+        return read_tail(g);
+    }
     if (g->ascending != NULL) {
         return pull_ascending(g);
     }
     bool is_clustered = g->clusters.count > 0;
-    struct sql_reducer reducer = {add_slice_batch, merge_slice,
+    struct sql_reducer reducer = {add_slice_batch, sql_groups_merge,
                                   is_clustered ? CLUSTERED_SLICE_SIZE_MAX : 0, is_clustered, NULL};
     g->slices.is_decided |= sql_overflow_is_on(&g->overflow);
     return sql_slices_pull(&g->slices, op, &reducer);
-}
-
-static bool has_no_key(const struct sql_plan *plan, size_t set)
-{
-    return plan->sets.count > 0 ? memchr(plan->sets.items[set], true, plan->values.count) == NULL
-                                : plan->values.count == 0;
-}
-
-/* Whether spilling may start while the table is empty. Ordered input and a grouping set without
- * keys need their first group in the table. */
-static bool may_start_empty(const struct grouping *g)
-{
-    const struct sql_plan *plan = g->op.plan;
-    bool has_keys = true;
-    for (size_t set = 0; set == 0 || set < plan->sets.count; set++) {
-        has_keys &= !has_no_key(plan, set);
-    }
-    return has_keys && g->clusters.count == 0;
 }
 
 /* Reads the input to its end or, if it is ordered, up to a change of the ordered keys. */
 static void load_input(struct grouping *g)
 {
     const struct sql_plan *plan = g->op.plan;
-    if (may_start_empty(g)) {
+    /* Ordered input needs its first group in the table. */
+    if (may_spill(g) && g->clusters.count == 0) {
         sql_overflow_check(&g->overflow, SQL_SPILL_SIZE_MIN);
     }
     do {
@@ -520,12 +500,10 @@ static void load_input(struct grouping *g)
         }
         add_batch(g, count, g->clusters.count > 0);
     } while (g->postponed == 0);
-    /* An empty grouping set yields one group even if there are no rows. */
-    for (size_t set = 0; set == 0 || set < plan->sets.count; set++) {
+    /* Without keys there is one group, even if there are no rows. */
+    if (plan->values.count == 0) {
         uint32_t number = 0;
-        if (has_no_key(plan, set)) {
-            add_groups(g, keys_of_set(g, NULL, set, 1), 1, &number);
-        }
+        add_groups(g, NULL, 1, &number);
     }
 }
 
@@ -546,7 +524,9 @@ static void load_partition(struct grouping *g)
 
 static void load(struct grouping *g)
 {
-    forget_groups(g);
+    if (g->op.started) {
+        forget_groups(g);
+    }
     if (sql_overflow_next(&g->overflow)) {
         load_partition(g);
     } else if (!g->op.started || g->postponed > 0) {
@@ -586,22 +566,19 @@ static size_t grouping_next(struct sql_operator *op)
 {
     struct grouping *g = (struct grouping *)op;
     const struct sql_plan *plan = op->plan;
-    if (!op->started) {
+    if (!op->started && !g->is_fed) {
         prepare(g, false);
         look_for_clusters(g);
     }
     sql_arena_deinit(&g->blocks.late);
-    bool has_more = !op->started || g->postponed > 0 || sql_overflow_is_on(&g->overflow) ||
-                    g->overflow.waiting_count > 0;
-    if (g->position == g->blocks.count && has_more) {
+    bool has_more =
+        g->postponed > 0 || sql_overflow_is_on(&g->overflow) || g->overflow.waiting_count > 0;
+    if (!op->started || (g->position == g->blocks.count && has_more)) {
         load(g);
     }
     size_t count = catch_up(g);
     for (uint32_t i = 0; i < plan->values.count; i++) {
         sql_emit_stored(op, plan->defined.items[i], &g->groups.keys, i, g->position);
-    }
-    if (plan->counter != NULL) {
-        sql_emit_stored(op, plan->counter, &g->groups.keys, plan->values.count, g->position);
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         sql_accumulator_emit(&g->accumulators[i], g->position, count);
@@ -626,3 +603,37 @@ static void grouping_close(struct sql_operator *op)
 
 const struct sql_operator_type sql_aggregate_operator = {sizeof(struct grouping), grouping_next,
                                                          grouping_close};
+
+/* --- one of several grouping sets --- */
+
+void sql_groups_prepare(struct sql_operator *op, bool is_copy)
+{
+    struct grouping *g = (struct grouping *)op;
+    prepare(g, is_copy);
+    g->is_fed = true;
+    g->sorts_batches = false; /* other sets read the same batch */
+}
+
+void sql_groups_add(struct sql_operator *op, size_t count)
+{
+    add_batch((struct grouping *)op, count, false);
+}
+
+size_t sql_groups_count(const struct sql_operator *op)
+{
+    return ((const struct grouping *)op)->blocks.count;
+}
+
+size_t sql_groups_size(const struct sql_operator *op)
+{
+    return size_of_groups((const struct grouping *)op);
+}
+
+size_t sql_groups_next(struct sql_operator *op, struct sql_spill *tail)
+{
+    ((struct grouping *)op)->tail = tail;
+    sql_arena_reset(&op->scratch);
+    size_t count = grouping_next(op);
+    op->started = true;
+    return count;
+}

@@ -105,7 +105,7 @@ struct sql_blocks {
     size_t capacity;
     struct sql_arena arena; /* memory that the aggregate states allocate */
     struct sql_arena late; /* state memory from buffered rows, for the groups of one output batch */
-    struct sql_expr number; /* pseudo-column for the number of a group or grouping set */
+    struct sql_expr number; /* pseudo-column for the number of a group */
     bool are_partial;       /* the states belong to a parallel copy and will be merged */
 };
 
@@ -131,7 +131,7 @@ void sql_accumulator_init(struct sql_accumulator *a, struct sql_operator *op,
                           const struct sql_plan_call *plan, struct sql_blocks *blocks);
 void sql_accumulator_deinit(struct sql_accumulator *a);
 void sql_accumulator_add(struct sql_accumulator *a, struct sql_grouped rows);
-bool sql_accumulator_can_merge(const struct sql_accumulator *a);
+bool sql_call_can_merge(const struct sql_plan_call *call);
 /* Merges the states of a parallel copy. Group i of the copy is group numbers[i] here. */
 void sql_accumulator_merge(struct sql_accumulator *a, const struct sql_accumulator *copy,
                            const uint32_t *numbers);
@@ -150,5 +150,19 @@ struct sql_grouped sql_grouped_narrow(struct sql_arena *a, struct sql_grouped g,
                                       struct sql_selection kept);
 /* Returns the rows of 'g' with each row as its own run. */
 struct sql_grouped sql_grouped_by_row(struct sql_arena *a, struct sql_grouped g);
+
+/* --- grouping.c: an aggregation that grouping_sets.c feeds and reads, in place of sql_pull() --- */
+
+/* Call it after sql_operator_open(). 'is_copy': the states are those of a parallel slice. */
+void sql_groups_prepare(struct sql_operator *op, bool is_copy);
+/* Aggregates the current batch of the plan's input. The groups stay in memory. */
+void sql_groups_add(struct sql_operator *op, size_t count);
+/* Merges the groups of 'source', which has the same aggregates and at least the same keys. */
+void sql_groups_merge(struct sql_operator *op, struct sql_operator *source);
+size_t sql_groups_count(const struct sql_operator *op);
+size_t sql_groups_size(const struct sql_operator *op); /* in bytes */
+/* Outputs the next groups. The first call aggregates the input rows in 'tail'. If that is NULL, the
+ * groups stay in memory and can still be merged into others. */
+size_t sql_groups_next(struct sql_operator *op, struct sql_spill *tail);
 
 #endif

@@ -9,6 +9,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/executor/sort/sort_keys.h"
 #include "sql/executor/spill/sql_spill.h"
+#include "sql/types/sql_numeric.h"
 
 enum { RANK_WIDTH = 3, HEAP_COUNT_MAX = 10000, HELD_SIZE_MAX = 32 * 1024 * 1024 };
 
@@ -46,12 +47,14 @@ static void start(struct top *t)
     int64_t wanted = limit.null || limit.value.integer < 1 ? 1 : limit.value.integer;
     t->wanted = wanted <= HEAP_COUNT_MAX ? (size_t)wanted : 0;
     t->heap_arena.context = op->run->context;
-    /* Stop after a text key: its code covers only a prefix, so later keys cannot break a tie. */
+    /* Stop after a text or a numeric: its code is not exact, so later keys cannot break a tie. */
     for (uint32_t i = 0; i < op->plan->order.count && i < RANK_WIDTH; i++) {
         const struct sql_sort_key *key = op->plan->order.items[i];
-        t->keys[i] = sort_key_of(key, key->value->type, (struct sql_vector){0});
+        bool is_numeric = key->value->type == SQL_NUMERIC;
+        t->keys[i] =
+            sort_key_of(key, is_numeric ? SQL_FLOAT8 : key->value->type, (struct sql_vector){0});
         t->key_count += t->keys[i].code != SORT_BY_COMPARISON ? 1 : 0;
-        if (t->keys[i].code >= SORT_BY_TEXT) {
+        if (is_numeric || t->keys[i].code >= SORT_BY_TEXT) {
             break;
         }
     }
@@ -60,6 +63,20 @@ static void start(struct top *t)
 }
 
 /* --- ranks --- */
+
+/* Evaluates a sort key. A numeric becomes the nearest float, which never reverses an order. */
+static struct sql_vector eval_key(struct sql_operator *op, const struct sql_expr *key, size_t count)
+{
+    struct sql_vector v = sql_eval(op, key, sql_all_rows(count));
+    if (key->type != SQL_NUMERIC) {
+        return v;
+    }
+    union sql_value *reals = sql_take(&op->scratch, count * sizeof *reals);
+    for (size_t i = 0; i < count; i++) {
+        reals[i].real = sql_is_null(v, i) ? 0 : sql_numeric_real(v.values[i].numeric);
+    }
+    return (struct sql_vector){reals, v.nulls};
+}
 
 static struct rank rank_of(const struct top *t, size_t row)
 {
@@ -214,7 +231,7 @@ static void select_rows(struct top *t, size_t count)
     }
     for (uint32_t i = 0; i < t->key_count; i++) {
         const struct sql_sort_key *key = op->plan->order.items[i];
-        t->keys[i].vector = sql_eval(op, key->value, sql_all_rows(count));
+        t->keys[i].vector = eval_key(op, key->value, count);
     }
     t->rows = sql_take(&op->scratch, count * sizeof *t->rows);
     t->count = 0;
