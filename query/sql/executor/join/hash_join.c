@@ -192,8 +192,9 @@ static bool is_within_estimate(const struct join *j)
     const struct sql_plan *plan = j->op.plan;
     double own = (j->build->is_right ? plan->right : plan->left)->rows;
     double other = (j->build->is_right ? plan->left : plan->right)->rows;
-    return (double)j->build->rows.count <=
-           fmin(other, own * (double)ESTIMATE_SLACK) + (double)SQL_JOIN_SMALL_ROWS;
+    /* Reading both inputs in turn loses the key filters, which a far larger input needs. */
+    double allowed = fmax(own * (double)ESTIMATE_SLACK, other / (double)ESTIMATE_SLACK);
+    return (double)j->build->rows.count <= fmin(other, allowed) + (double)SQL_JOIN_SMALL_ROWS;
 }
 
 /* Returns the build rows to reserve memory for: slightly more than the estimate, or 0 if that many

@@ -9,6 +9,8 @@ static const double share_min = 1e-18;
 static const double rows_max = 1e18;
 /* Guessed selectivity on null-extended columns, since samples lack an outer join's nulls. */
 static const double padded_share = 0.5;
+/* A lookup table is oversized if its keys span this many times the range that is referred to. */
+static const double oversize_min = 4;
 
 static struct sql_graph_member *member_at(const struct sql_graph_class *k, uint32_t index)
 {
@@ -150,16 +152,21 @@ static double correction_of(const struct sql_join_graph *g, uint32_t earlier, ui
     return all - fmin(all, fmax(largest, log(fmin(domains[0], domains[1]))));
 }
 
+static void add_correction(struct sql_join_graph *g, struct sql_graph_correction c)
+{
+    if (c.log_factor > 0) {
+        sql_list_add(g->program->arena, &g->corrections,
+                     memcpy(sql_take(g->program->arena, sizeof c), &c, sizeof c));
+    }
+}
+
 static void add_corrections(struct sql_join_graph *g)
 {
     for (uint32_t later = 1; later < g->count && g->classes.count > 1; later++) {
         for (uint32_t earlier = 0; earlier < later; earlier++) {
             struct sql_graph_correction c = {sql_set_of(earlier) | sql_set_of(later), later,
                                              correction_of(g, earlier, later)};
-            if (c.log_factor > 0) {
-                sql_list_add(g->program->arena, &g->corrections,
-                             memcpy(sql_take(g->program->arena, sizeof c), &c, sizeof c));
-            }
+            add_correction(g, c);
         }
     }
 }
@@ -181,6 +188,68 @@ static void estimate_relation(struct sql_join_graph *g, uint32_t index)
     }
 }
 
+/* Returns how many keys of a lookup table lie in the range that the other members refer to, or
+ * infinity if that is not far fewer than it has. */
+static double count_used_keys(struct sql_join_graph *g, const struct sql_graph_class *k,
+                              const struct sql_graph_member *lookup)
+{
+    double values = exp(lookup->log_values);
+    double used = 2 * values < g->relations[lookup->relation].plan->rows ? HUGE_VAL : 1;
+    for (uint32_t i = 0; i < k->members.count && isfinite(used); i++) {
+        const struct sql_graph_member *m = member_at(k, i);
+        if (m != lookup) {
+            bool has_few = oversize_min * exp(m->log_values) < values;
+            double span = has_few ? sql_value_span(g->program, m->value) : 0;
+            used = fmax(used, span > 0 ? span : HUGE_VAL);
+        }
+    }
+    return oversize_min * used < values ? used : HUGE_VAL;
+}
+
+/* A lookup table such as a calendar may cover far more keys than other tables refer to. A query
+ * that selects a few of its rows asks for rows that are in use, so only those keys count. It may
+ * select them by the table's own conditions, or by a join with a filtered relation. */
+static void narrow_lookup(struct sql_join_graph *g, const struct sql_graph_class *k,
+                          struct sql_graph_member *lookup)
+{
+    double rows = g->relations[lookup->relation].rows;
+    double used = count_used_keys(g, k, lookup);
+    if (rows <= used) {
+        lookup->log_values = fmin(lookup->log_values, log(used));
+        return;
+    }
+    uint64_t joined = 0;
+    for (uint32_t i = 0; i < g->classes.count; i++) {
+        const struct sql_graph_class *other = g->classes.items[i];
+        joined |=
+            sql_set_has(other->relations, sql_set_of(lookup->relation)) ? other->relations : 0;
+    }
+    for (uint64_t left = joined & ~k->relations; left != 0; left &= left - 1) {
+        const struct sql_graph_relation *r = &g->relations[sql_set_first(left)];
+        struct sql_graph_correction c = {k->relations | sql_set_of(sql_set_first(left)),
+                                         g->count + lookup->relation,
+                                         lookup->log_values - log(used)};
+        if (rows * r->rows / r->plan->rows <= used) {
+            add_correction(g, c);
+        }
+    }
+}
+
+/* Corrects the distinct values of a class for the conditions on its relations. */
+static void narrow_class(struct sql_join_graph *g, const struct sql_graph_class *k)
+{
+    for (uint32_t i = 0; i < k->members.count; i++) {
+        struct sql_graph_member *m = member_at(k, i);
+        const struct sql_graph_relation *r = &g->relations[m->relation];
+        if (r->plan->kind == SQL_PLAN_SHARED) {
+            /* The parts of WITH queries that a statement compares mostly have the same keys. */
+            m->log_values = fmin(m->log_values, log(r->rows));
+        } else {
+            narrow_lookup(g, k, m);
+        }
+    }
+}
+
 void sql_join_graph_estimate(struct sql_join_graph *g)
 {
     for (uint32_t i = 0; i < g->predicates.count; i++) {
@@ -190,10 +259,13 @@ void sql_join_graph_estimate(struct sql_join_graph *g)
         share_bounds(g, g->classes.items[i]);
         estimate_class(g, g->classes.items[i]);
     }
-    add_corrections(g);
     for (uint32_t i = 0; i < g->count; i++) {
         estimate_relation(g, i);
     }
+    for (uint32_t i = 0; i < g->classes.count; i++) {
+        narrow_class(g, g->classes.items[i]);
+    }
+    add_corrections(g);
 }
 
 /* Returns the logarithm of an equivalence class's selectivity within 'set'. The rows are divided by
@@ -227,14 +299,14 @@ double sql_join_graph_rows(const struct sql_join_graph *g, uint64_t set)
         sum += sql_set_is_single(k->relations & set) ? 0 : log_share_of(k, set);
     }
     double largest = 0;
-    for (uint32_t i = 0, later = 0; i < g->corrections.count; i++) {
+    for (uint32_t i = 0, group = 0; i < g->corrections.count; i++) {
         const struct sql_graph_correction *c = g->corrections.items[i];
-        if (c->later != later) {
+        if (c->group != group) {
             sum += largest;
             largest = 0;
-            later = c->later;
+            group = c->group;
         }
-        if (sql_set_has(set, c->pair)) {
+        if (sql_set_has(set, c->relations)) {
             largest = fmax(largest, c->log_factor);
         }
     }

@@ -49,10 +49,10 @@ struct sql_graph_class {
 };
 
 /* Corrects the estimate for two relations joined on several keys, which match more rows than
- * independent keys would. */
+ * independent keys would, or for a lookup table with the relations on both of its sides. */
 struct sql_graph_correction {
-    uint64_t pair;
-    uint32_t later; /* the later relation of 'pair'; only its largest correction is applied */
+    uint64_t relations;
+    uint32_t group; /* of the corrections of one group, only the largest is applied */
     double log_factor;
 };
 
@@ -63,7 +63,7 @@ struct sql_join_graph {
     uint64_t attached;
     struct sql_list predicates;
     struct sql_list classes;
-    struct sql_list corrections; /* struct sql_graph_correction, sorted by 'later' */
+    struct sql_list corrections; /* struct sql_graph_correction, group by group */
     /* Conditions that are volatile or have side effects, which stay above the joins. */
     struct sql_list rest;
 };

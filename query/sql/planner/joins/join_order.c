@@ -2,15 +2,15 @@
 /* Chooses the join order for a join graph: the tree with the fewest cross products, and then the
  * lowest cost.
  *
- * For a few relations it uses dynamic programming over all subsets. For more it greedily joins the
- * two connected trees whose result is smallest. */
+ * It uses dynamic programming over all subsets of a few trees. While there are too many for that,
+ * it greedily joins the two connected trees whose result is smallest. */
 #include <math.h>
 
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/planner/joins/join_graph.h"
 
-enum { EXHAUSTIVE_RELATIONS_MAX = 10 };
+enum { EXHAUSTIVE_TREES_MAX = 10 };
 
 /* Hash join costs per row, relative to the cost of one output row. */
 static const double build_cost = 2;
@@ -85,6 +85,19 @@ static enum link link_between(const struct sql_join_graph *g, uint64_t left, uin
     return link;
 }
 
+/* Returns how many pairs with equal keys a join tests for each row that it outputs. */
+static double pairs_per_row(const struct sql_join_graph *g, uint64_t left, uint64_t right)
+{
+    double log_share = 0;
+    for (uint32_t i = 0; i < g->predicates.count; i++) {
+        const struct sql_graph_predicate *x = g->predicates.items[i];
+        if (completes(g, x, left, right) && left_key_of(x, left, right) == SIZE_MAX) {
+            log_share += x->log_share;
+        }
+    }
+    return log_share < 0 ? exp(-log_share) : 1;
+}
+
 /* Returns the join of two trees with its cost. 'rows' is the join's estimated output, or 0 if it is
  * not known yet. */
 static struct tree join_trees(const struct sql_join_graph *g, const struct tree *left,
@@ -102,6 +115,9 @@ static struct tree join_trees(const struct sql_join_graph *g, const struct tree 
     } else if (link == LINK_TIME && t.rows <= fmax(left->rows, right->rows) * build_cost) {
         t.cost += 1;
     } else {
+        double pairs =
+            fmin(t.rows * pairs_per_row(g, left->set, right->set), left->rows * right->rows);
+        t.cost += probe_cost * fmax(0, pairs - t.rows);
         t.cost += t.rows + (build_cost * fmin(left->rows, right->rows)) +
                   (probe_cost * fmax(left->rows, right->rows));
     }
@@ -115,18 +131,23 @@ static struct tree leaf_of(const struct sql_join_graph *g, uint32_t relation)
     return (struct tree){.set = sql_set_of(relation), .rows = g->relations[relation].rows};
 }
 
-/* Finds the best split of 'set' into two subtrees. The first relation goes left unless an outer or
- * semi join attaches it, so ties keep the query's order. */
-static void find_best(const struct sql_join_graph *g, struct tree *trees, uint64_t set)
+/* Finds the best split of 'subset', which has a bit for each tree of the forest. The first relation
+ * goes left unless an outer or semi join attaches it, so ties keep the query's order. */
+static void find_best(const struct sql_join_graph *g, struct tree *trees, uint64_t subset)
 {
-    struct tree *best = &trees[set];
-    for (uint64_t right = (set - 1) & set; right != 0; right = (right - 1) & set) {
-        uint64_t left = set ^ right;
-        bool is_in_order = sql_set_first(left) < sql_set_first(right) || is_attached(g, right);
-        if (is_in_order && trees[left].set != 0 && trees[right].set != 0 &&
-            may_join(g, left, right)) {
-            struct tree t = join_trees(g, &trees[left], &trees[right], link_between(g, left, right),
-                                       best->rows);
+    struct tree *best = &trees[subset];
+    for (uint64_t part = (subset - 1) & subset; part != 0; part = (part - 1) & subset) {
+        const struct tree *left = &trees[subset ^ part];
+        const struct tree *right = &trees[part];
+        if (left->set == 0 || right->set == 0 ||
+            (best->set != 0 && left->cross_count + right->cross_count > best->cross_count)) {
+            continue;
+        }
+        bool is_in_order =
+            sql_set_first(left->set) < sql_set_first(right->set) || is_attached(g, right->set);
+        if (is_in_order && may_join(g, left->set, right->set)) {
+            struct tree t =
+                join_trees(g, left, right, link_between(g, left->set, right->set), best->rows);
             if (best->set == 0 || t.cross_count < best->cross_count ||
                 (t.cross_count == best->cross_count && t.cost <= best->cost)) {
                 *best = t;
@@ -135,16 +156,19 @@ static void find_best(const struct sql_join_graph *g, struct tree *trees, uint64
     }
 }
 
-static const struct tree *search_all(const struct sql_join_graph *g, struct sql_arena *a)
+/* 'forest' has 'count' trees, and NULL in its other places. */
+static const struct tree *search_all(const struct sql_join_graph *g, struct tree *const *forest,
+                                     uint32_t count, struct sql_arena *a)
 {
-    uint64_t end = sql_set_of(g->count);
+    uint64_t end = sql_set_of(count);
     struct tree *trees = sql_new(a, end, sizeof *trees);
-    for (uint64_t set = 1; set < end; set++) {
-        if (sql_set_is_single(set)) {
-            trees[set] = leaf_of(g, sql_set_first(set));
-        } else {
-            find_best(g, trees, set);
+    for (uint32_t i = 0, placed = 0; i < g->count; i++) {
+        if (forest[i] != NULL) {
+            trees[sql_set_of(placed++)] = *forest[i];
         }
+    }
+    for (uint64_t subset = 1; subset < end; subset++) {
+        find_best(g, trees, subset);
     }
     return &trees[end - 1];
 }
@@ -185,7 +209,7 @@ static struct choice choose_pair(const struct sql_join_graph *g, struct tree *co
     return best;
 }
 
-static const struct tree *search_greedily(const struct sql_join_graph *g, struct sql_arena *a)
+static const struct tree *search(const struct sql_join_graph *g, struct sql_arena *a)
 {
     struct tree *trees = sql_new(a, 2 * (size_t)g->count, sizeof *trees);
     struct tree *forest[SQL_GRAPH_RELATIONS_MAX] = {0};
@@ -193,13 +217,14 @@ static const struct tree *search_greedily(const struct sql_join_graph *g, struct
         trees[i] = leaf_of(g, i);
         forest[i] = &trees[i];
     }
-    for (uint32_t made = 0; made + 1 < g->count; made++) {
+    uint32_t made = 0;
+    for (; g->count - made > EXHAUSTIVE_TREES_MAX; made++) {
         struct choice best = choose_pair(g, forest);
         trees[g->count + made] = best.tree;
         forest[best.places[0]] = &trees[g->count + made];
         forest[best.places[1]] = NULL;
     }
-    return &trees[(2 * g->count) - 2];
+    return search_all(g, forest, g->count - made, a);
 }
 
 /* --- the plan --- */
@@ -282,8 +307,7 @@ struct sql_plan *sql_order_joins(struct sql_program *p, struct sql_plan *top,
     struct sql_join_graph *g = sql_join_graph_new(p, top, conditions);
     sql_join_graph_estimate(g);
     struct sql_arena trees = {.context = p->arena->context};
-    const struct tree *best =
-        g->count <= EXHAUSTIVE_RELATIONS_MAX ? search_all(g, &trees) : search_greedily(g, &trees);
+    const struct tree *best = search(g, &trees);
     struct sql_plan *plan = SQL_CHECK(p->arena->context, best->set != 0)
                                 ? sql_plan_filter(p, build(g, best), g->rest)
                                 : NULL;

@@ -68,6 +68,9 @@ const struct sql_plan *sql_trace_column(const struct sql_program *p, const struc
 /* Estimates the distinct values of an expression before any filtering. 'unknown' is the count
  * assumed for a column without statistics. */
 double sql_distinct_values(struct sql_program *p, const struct sql_expr *e, double unknown);
+/* Estimates how many values lie between the least and the greatest of a stored integer or date.
+ * Returns 0 for any other expression. */
+double sql_value_span(struct sql_program *p, const struct sql_expr *e);
 /* Estimates the fraction of an input of 'rows' rows that satisfies all conditions. */
 double sql_selectivity(struct sql_program *p, struct sql_list conditions, double rows);
 

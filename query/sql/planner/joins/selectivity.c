@@ -12,6 +12,10 @@
 
 enum { GUESSED_VALUES = 200, GUESSED_ITEMS = 10, SAMPLED_SIZE_MAX = 256, TRACED_STEPS_MAX = 64 };
 
+/* A sample of a clustered column changes its value at most at every 8th row, and has more than 32
+ * different values. */
+enum { CLUSTER_ROWS_MIN = 8, CLUSTER_COUNT_MIN = 32 };
+
 static const double range_share = 1.0 / 3;
 static const double other_share = 0.25;
 
@@ -83,6 +87,22 @@ static double distinct_in_field(struct sql_program *p, const struct table *t, si
 }
 
 static double count_distinct(struct sql_program *p, const struct sql_expr *e, double unknown,
+                             size_t *steps);
+
+/* The branches of a UNION ALL mostly have the same values, unless a constant tells them apart. */
+static double distinct_in_union(struct sql_program *p, const struct sql_plan *append,
+                                const struct sql_expr *column, double unknown, size_t *steps)
+{
+    size_t index = sql_expr_find(append->defined, column);
+    if (index >= append->values.count) {
+        return unknown;
+    }
+    double left = count_distinct(p, append->values.items[index], unknown, steps);
+    double right = count_distinct(p, append->right_values.items[index], unknown, steps);
+    return fmin(left, right) <= 1 ? left + right : fmax(left, right);
+}
+
+static double count_distinct(struct sql_program *p, const struct sql_expr *e, double unknown,
                              size_t *steps)
 {
     if ((e->traits & SQL_VARIES_BY_ROW) == 0) {
@@ -100,6 +120,10 @@ static double count_distinct(struct sql_program *p, const struct sql_expr *e, do
         if (scan != NULL) {
             return distinct_in_field(p, scan->scan.table, sql_info(p, column)->source);
         }
+        const struct sql_plan *definer = sql_info(p, e)->definer;
+        if (definer != NULL && definer->kind == SQL_PLAN_APPEND) {
+            return distinct_in_union(p, definer, e, unknown, steps);
+        }
         const struct sql_expr *value = value_of(p, e);
         return value != NULL ? count_distinct(p, value, unknown, steps) : unknown;
     }
@@ -115,6 +139,29 @@ double sql_distinct_values(struct sql_program *p, const struct sql_expr *e, doub
 {
     size_t steps = 0;
     return fmax(1, count_distinct(p, e, unknown, &steps));
+}
+
+double sql_value_span(struct sql_program *p, const struct sql_expr *e)
+{
+    const struct sql_expr *column = NULL;
+    const struct sql_plan *scan = sql_type_is_integer(e->type) || e->type == SQL_DATE
+                                      ? sql_trace_column(p, e, &column)
+                                      : NULL;
+    const struct sql_sample *sample =
+        scan != NULL
+            ? sql_statistics_sample(p->statistics, scan->scan.table, sql_info(p, column)->source)
+            : NULL;
+    if (sample == NULL || !value_is_integer(sample->type)) {
+        return 0;
+    }
+    int64_t least = INT64_MAX;
+    int64_t greatest = INT64_MIN;
+    for (size_t i = 0; i < sample->count; i++) {
+        int64_t value = (int64_t)sample->words[i];
+        least = sample->nulls[i] == 0 && value < least ? value : least;
+        greatest = sample->nulls[i] == 0 && value > greatest ? value : greatest;
+    }
+    return fmax(0, (double)greatest - (double)least + 1);
 }
 
 /* --- guesses --- */
@@ -243,6 +290,23 @@ static bool add_sampled(struct sql_program *p, struct sql_list *groups, struct s
     return true;
 }
 
+/* If a column has many values, each in adjacent rows, returns how many such clusters its sample has
+ * met. Otherwise returns the sample's rows. Either is the number of independent draws. */
+static size_t count_draws(const struct sql_sample *sample)
+{
+    bool is_long = value_is_long(sample->type);
+    size_t clusters = 1;
+    for (size_t i = 1; i < sample->count; i++) {
+        struct sql_stored_value a = sql_sample_value(sample, is_long, i - 1);
+        struct sql_stored_value b = sql_sample_value(sample, is_long, i);
+        clusters += (is_long ? bytes_equal(a.bytes, b.bytes) : a.word == b.word) ? 0 : 1;
+    }
+    bool is_clustered =
+        clusters > CLUSTER_COUNT_MIN && sample->distinct > (double)CLUSTER_COUNT_MIN &&
+        clusters * CLUSTER_ROWS_MIN <= sample->count && (double)sample->count < sample->table_rows;
+    return is_clustered ? clusters : sample->count;
+}
+
 static double sampled_share(struct sql_program *p, const struct sampled *s)
 {
     struct sql_sample_test test = {.table = s->scan->scan.table,
@@ -263,7 +327,13 @@ static double sampled_share(struct sql_program *p, const struct sampled *s)
         return s->guess;
     }
     double share = (double)matches / (double)test.row_count;
-    return matches > 0 ? share : fmin(s->guess, 1 / (2 * (double)test.row_count));
+    double draws = (double)test.row_count;
+    for (uint32_t i = 0; share * (double)CLUSTER_COUNT_MIN < 1 && i < test.samples.count; i++) {
+        draws = fmin(draws, (double)count_draws(test.samples.items[i]));
+    }
+    /* Whether a sample meets a single cluster is luck, so that says little more than no match. */
+    bool is_luck = draws < (double)test.row_count && share * draws < 2;
+    return matches > 0 && !is_luck ? share : fmin(s->guess, fmax(share, 1 / (2 * draws)));
 }
 
 double sql_selectivity(struct sql_program *p, struct sql_list conditions, double rows)
