@@ -3,7 +3,9 @@
  * scan rewrites on the way. prune() removes the columns that no node reads. */
 #include "sql/planner/sql_optimizer.h"
 
+#include "sql/planner/early_groups.h"
 #include "sql/planner/joins/join_planning.h"
+#include "sql/planner/shared_conditions.h"
 
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions);
@@ -240,6 +242,25 @@ static struct sql_list push_into_scan(struct sql_program *p, struct sql_plan *sc
     return rest;
 }
 
+/* Applies the rewrites that need the node's inputs to be rewritten. */
+static void finish_node(struct sql_program *p, struct sql_plan *plan, bool pushes)
+{
+    if (plan->kind == SQL_PLAN_WITH) {
+        plan->shared->plan = rewrite(p, plan->shared->plan, sql_shared_conditions(p, plan));
+    }
+    if (plan->kind == SQL_PLAN_AGGREGATE && (pushes || sql_reads_rollup(plan->left)) &&
+        !sql_failed(p->arena->context)) {
+        sql_push_aggregates(p, plan);
+        sql_group_early(p, plan);
+    }
+    if (plan->kind == SQL_PLAN_JOIN && pushes && !plan->merge.is_used && !sql_tree_acts(p, plan)) {
+        sql_choose_merge(p, plan);
+    }
+    if (plan->merge.is_used) {
+        sql_sort_inputs(p, plan);
+    }
+}
+
 /* Returns the plan that replaces 'plan' with the conditions applied to its output. */
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions)
@@ -261,9 +282,6 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
     }
     if (plan->kind == SQL_PLAN_WITH && plan->shared->references <= 1) {
         return rewrite(p, plan->left, conditions);
-    }
-    if (plan->kind == SQL_PLAN_WITH) {
-        plan->shared->plan = rewrite(p, plan->shared->plan, (struct sql_list){0});
     }
     if (plan->kind == SQL_PLAN_SHARED && plan->shared->references == 1) {
         plan->kind = SQL_PLAN_PROJECT;
@@ -287,16 +305,7 @@ static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
     if (plan->right != NULL) {
         plan->right = rewrite(p, plan->right, s.right);
     }
-    if (plan->kind == SQL_PLAN_AGGREGATE && (pushes || sql_reads_rollup(plan->left)) &&
-        !sql_failed(p->arena->context)) {
-        sql_push_aggregates(p, plan);
-    }
-    if (plan->kind == SQL_PLAN_JOIN && pushes && !plan->merge.is_used && !sql_tree_acts(p, plan)) {
-        sql_choose_merge(p, plan);
-    }
-    if (plan->merge.is_used) {
-        sql_sort_inputs(p, plan);
-    }
+    finish_node(p, plan, pushes);
     return sql_plan_filter(p, plan, s.above);
 }
 
@@ -370,6 +379,23 @@ static void prune_view_calls(const struct pruner *r, struct sql_plan *aggregatio
     aggregation->calls = kept;
 }
 
+/* Replaces the columns of a WITH query that no reader has marked by nulls. */
+static void prune_shared(struct pruner *r, struct sql_shared *shared)
+{
+    struct sql_list columns = {0};
+    for (uint32_t i = 0; i < shared->columns.count; i++) {
+        struct sql_expr *e = shared->columns.items[i];
+        /* Volatile calls run as often as in PostgreSQL, which computes all columns. */
+        r->needed[e->id] |= r->program->is_volatile;
+        if (!r->needed[e->id]) {
+            e = sql_constant(r->program, e->type, (struct sql_datum){.null = true});
+        }
+        sql_list_add(r->program->arena, &columns, e);
+    }
+    prune(r, shared->plan);
+    shared->columns = columns;
+}
+
 /* Works from the root down, so that a node's readers have marked their columns before its turn. */
 static void prune(struct pruner *r, struct sql_plan *plan)
 {
@@ -397,8 +423,10 @@ static void prune(struct pruner *r, struct sql_plan *plan)
         prune(r, plan->right);
     }
     if (plan->kind == SQL_PLAN_WITH) {
-        mark_columns(r, plan->shared->columns);
-        prune(r, plan->shared->plan);
+        prune_shared(r, plan->shared);
+    }
+    if (plan->kind == SQL_PLAN_SHARED) {
+        mark_columns(r, keep_needed(r, plan->defined, plan->shared->columns));
     }
 }
 

@@ -33,6 +33,7 @@ struct sql_spill {
     uint64_t read_count;
     uint32_t waiting; /* row count of the next chunk, if its header is already read */
     bool finished;
+    bool is_borrowed; /* the pages of the stream belong to another spill */
 };
 
 /* --- when to spill --- */
@@ -216,13 +217,27 @@ struct sql_spill *sql_spill_open(struct sql_operator *op, const enum sql_type *t
     return s;
 }
 
+struct sql_spill *sql_spill_open_reader(struct sql_operator *op, const enum sql_type *types,
+                                        const struct sql_spill *s)
+{
+    CHECK(s->finished);
+    struct sql_spill *reader = sql_spill_open(op, types, s->width);
+    reader->stream.file = s->stream.file;
+    reader->stream.pages = s->stream.pages;
+    reader->stream.page_count = s->stream.page_count;
+    reader->count = s->count;
+    reader->finished = true;
+    reader->is_borrowed = true;
+    return reader;
+}
+
 void sql_spill_close(struct sql_spill *s)
 {
     if (s == NULL) {
         return;
     }
     struct sql_arena arena = s->arena;
-    spill_stream_deinit(&s->stream);
+    (s->is_borrowed ? spill_stream_rewind : spill_stream_deinit)(&s->stream);
     sql_free(arena.context, s->values);
     sql_arena_deinit(&s->objects);
     sql_arena_deinit(&arena);

@@ -68,6 +68,9 @@ uint64_t sql_spill_count(const struct sql_spill *s); /* number of rows written *
  * vectors and their values are valid until the next read. */
 size_t sql_spill_read(struct sql_spill *s, const struct sql_vector **vectors);
 void sql_spill_rewind(struct sql_spill *s);
+/* Opens another reader of a finished spill, at its first row. Close it before 's'. */
+struct sql_spill *sql_spill_open_reader(struct sql_operator *op, const enum sql_type *types,
+                                        const struct sql_spill *s);
 
 /* --- hash partitions (spill_partitions.c) --- */
 
