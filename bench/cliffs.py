@@ -12,6 +12,7 @@ import shutil
 import statistics
 import sys
 
+import cliffs_reports
 import cliffs_scans
 from cliffs_subject import Subject
 from nodes import Failure
@@ -22,6 +23,7 @@ from versus_duckdb import answer_of, compare, copy_table, loading, progress, run
 from versus_states import Stored, measure_states
 
 SUBJECTS = {
+    "reports": cliffs_reports.subject,
     "scans": cliffs_scans.subject,
 }
 SCALE, SCALE_QUICK = 1.0, 0.03

@@ -3,6 +3,7 @@
 
 compare.py PROGRAMS Random   generated statements over generated rows
 compare.py PROGRAMS Joins    generated joins and subqueries, with the rewrites on and off
+compare.py PROGRAMS Reports  generated WITH queries, star joins and grouping sets, likewise
 compare.py PROGRAMS Listed   the statements in statements/
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
 compare.py PROGRAMS Types    a table for each declared type of stored_types.py
@@ -36,6 +37,7 @@ except ModuleNotFoundError as missing:
 import join_trees  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
+import reports  # noqa: E402
 import stored_types  # noqa: E402
 from expressions import ZONES  # noqa: E402
 from queries import Generator  # noqa: E402
@@ -186,6 +188,34 @@ class Joins(Comparison):
         self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
         if self.outcomes.total() > STATEMENTS_PER_SEED:
             self.assertEqual(set(seen), set(join_trees.STEPS))
+
+
+class Reports(Comparison):
+    switch = "query_rewrites"
+
+    def test_generated_reports_have_the_same_answers(self):
+        seen = collections.Counter()
+        for seed in seeds_of("Reports", 300, 50000):
+            self.enter_mode(modes.mode_of(seed, MODE))
+            generator = reports.Generator(random.Random(seed), is_large=seed % 4 == 1)
+            for own, other in generator.definitions():
+                self.own.execute(own)
+                self.other.execute(other)
+            for number in range(STATEMENTS_PER_SEED):
+                text = generator.query()
+                if self.mode != "spill":
+                    sizes = ("256MB", *reports.WORK_MEMS)
+                    self.own.execute(f"SET work_mem = '{sizes[number % len(sizes)]}'")
+                if len(seen) < len(reports.STEPS):
+                    self.own.execute("SET query_rewrites = on")
+                    plan = str(answers.ask(self.own, f"EXPLAIN {text}").rows)
+                    seen.update(step for step in reports.STEPS if step in plan)
+                expected = self.compare(f"seed {seed}", text, False)
+                self.assertIsNone(expected.error, f"{text}: {expected.message}")
+        self.check_differences()
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+        if self.outcomes.total() > 2 * STATEMENTS_PER_SEED:
+            self.assertEqual(set(seen), set(reports.STEPS))
 
 
 class Listed(Comparison):
