@@ -198,6 +198,10 @@ static bool integer_finish(struct sql_call *call, void *state)
     struct sql_arena *a = call->arena;
     struct integer_sums s;
     memcpy(&s, state, sizeof s);
+    if (s.high_squares == 0) {
+        return finish_exactly(call, s.count, sql_numeric_of(a, s.sum, 0),
+                              sql_numeric_of(a, (sql_wide)s.low_squares, 0));
+    }
     const struct sql_numeric *high = sql_numeric_multiply(
         a, sql_numeric_of(a, (sql_wide)s.high_squares, 0), sql_numeric_of(a, (sql_wide)1 << 64, 0));
     return finish_exactly(call, s.count, sql_numeric_of(a, s.sum, 0),

@@ -19,9 +19,17 @@ static uint32_t divide_small(struct limbs *w, uint32_t divisor)
 
 void limbs_shift_up(struct limbs *w, int32_t digits)
 {
-    for (; digits > 0; digits -= LIMB_DIGITS) {
-        limbs_multiply_add(w, limb_powers[digits < LIMB_DIGITS ? digits : LIMB_DIGITS], 0);
+    limbs_trim(w);
+    if (digits <= 0 || w->count == 0) {
+        return;
     }
+    limbs_multiply_add(w, limb_powers[digits % LIMB_DIGITS], 0);
+    uint32_t zeros = (uint32_t)digits / LIMB_DIGITS;
+    CHECK(w->count + zeros <= LIMB_COUNT_MAX);
+    for (uint32_t i = w->count + zeros; zeros > 0 && i-- > 0;) {
+        w->limbs[i] = i >= zeros ? w->limbs[i - zeros] : 0;
+    }
+    w->count += zeros;
 }
 
 void limbs_shift_down(struct limbs *w, int32_t digits, enum sql_rounding rounding, bool negative)

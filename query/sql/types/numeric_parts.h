@@ -54,10 +54,9 @@ static inline void limbs_multiply_add(struct limbs *w, uint32_t factor, uint32_t
  * significant. */
 static inline int32_t limbs_digit_count(uint32_t top, uint32_t count)
 {
-    int32_t digits = 1;
-    while (digits < LIMB_DIGITS && top >= limb_powers[digits]) {
-        digits++;
-    }
+    /* 1233 / 4096 is just below log10(2). */
+    int32_t digits = (32 - __builtin_clz(top | 1)) * 1233 / 4096;
+    digits += (top | 1) >= limb_powers[digits] ? 1 : 0;
     return digits + ((int32_t)(count - 1) * LIMB_DIGITS);
 }
 
