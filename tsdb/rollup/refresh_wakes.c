@@ -4,10 +4,10 @@
 
 #include "tsdb/catalog/quota.h"
 #include "tsdb/ended/loaded_series.h"
-#include "tsdb/series/series_limits.h"
 
 /* The smallest share lets a view fill although active series have reached a limit. */
 enum { LARGEST_SHARE = 8, SMALLEST_SHARE = 64 };
+enum { WOKEN_SIZE = 320 }; /* approximate bytes of a series and its twin, without the tags */
 
 /* A limit of 0 is none. */
 static void lower_to_share(uint64_t *bound, uint64_t limit, uint64_t used)
@@ -20,6 +20,16 @@ static void lower_to_share(uint64_t *bound, uint64_t limit, uint64_t used)
     }
 }
 
+static uint64_t count_active(const struct catalog *c)
+{
+    uint64_t count = 0;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        count += table_counts_series(t) ? series_set_count(t->series) : 0;
+    }
+    return count;
+}
+
 void refresh_wakes_set_bounds(struct refresh_wakes *w, const struct tsdb_view *v,
                               const struct table *source)
 {
@@ -30,12 +40,15 @@ void refresh_wakes_set_bounds(struct refresh_wakes *w, const struct tsdb_view *v
         settings_value(now->settings, SETTING_KEY_SERIES_RETIRE_AFTER) == 0) {
         return;
     }
-    struct series_limits limits = series_limits_of(now->catalog, now->settings);
     struct quota_meter quota =
         quota_meter_of(now->catalog, bytes_str(source->database), QUOTA_SERIES);
     w->count_max = ENDED_FILE_SERIES_MAX; /* one checkpoint can retire so many, and their twins */
-    lower_to_share(&w->count_max, limits.count_max, series_usage_of(now->catalog).count);
-    lower_to_share(&w->count_max, limits.table_count_max, series_set_count(source->series));
+    lower_to_share(&w->count_max,
+                   (uint64_t)settings_value(now->settings, SETTING_KEY_SERIES_MAX_COUNT),
+                   count_active(now->catalog));
+    lower_to_share(&w->count_max,
+                   (uint64_t)settings_value(now->settings, SETTING_KEY_SERIES_MAX_PER_TABLE),
+                   series_set_count(source->series));
     lower_to_share(&w->count_max, quota.max, quota_meter_used(&quota));
     lower_to_share(&w->size_max, loaded_series_budget(v->loaded),
                    loaded_series_budget_used(v->loaded));
@@ -46,8 +59,7 @@ bool refresh_wakes_take(struct refresh_wakes *w, const struct series *s)
     w->is_spent |= w->count >= w->count_max || w->size >= w->size_max;
     if (!w->is_spent) {
         w->count++;
-        w->size += series_usage_memory(
-            (struct series_usage){2, s->key.size + series_tags(s, UINT64_MAX).size});
+        w->size += WOKEN_SIZE + s->key.size + series_tags(s, UINT64_MAX).size;
     }
     return !w->is_spent;
 }
