@@ -12,6 +12,7 @@
 #include <math.h>
 
 #include "sql/planner/joins/correlations.h"
+#include "tsdb/catalog/series.h"
 
 /* Opening a plan and looking up one key costs about as much as scanning this many rows. */
 static const double lookup_cost = 200;
@@ -118,6 +119,16 @@ static bool join_is_cheaper(struct sql_program *p, const struct core *c)
     return (keys <= cached_keys_max ? fmin(keys, runs) : runs) * lookup_cost >= inner_rows;
 }
 
+/* Whether a list of tag values may exceed the memory, as ended series can. A join can spill. Scans of
+ * views and of history need their conditions on tags, so they keep the list. */
+static bool may_list_too_many(struct sql_program *p, const struct core *c,
+                              const struct sql_scan *scan)
+{
+    enum { LISTED_TAGS_MAX = 65536 };
+    return series_set_ended(scan->table->series) != NULL && scan->rollup.view == NULL &&
+           !scan->history.has_levels && sql_estimate_rows(p, c->plan) > (double)LISTED_TAGS_MAX;
+}
+
 /* Whether an IN subquery is better evaluated as a list than joined. A list can select series,
  * preserves scan order, and is cheap if short. */
 static bool list_is_better(struct sql_program *p, const struct core *c, const struct sql_expr *left)
@@ -125,7 +136,8 @@ static bool list_is_better(struct sql_program *p, const struct core *c, const st
     const struct sql_expr *column = NULL;
     const struct sql_plan *scan = sql_trace_column(p, left, &column);
     return (left->traits & SQL_HAS_COLUMN) == 0 || isfinite(c->outer->rows_wanted) ||
-           (scan != NULL && sql_info(p, column)->source >= scan->scan.table->column_count) ||
+           (scan != NULL && sql_info(p, column)->source >= scan->scan.table->column_count &&
+            !may_list_too_many(p, c, &scan->scan)) ||
            sql_estimate_rows(p, c->plan) <= listed_rows_max;
 }
 
