@@ -15,11 +15,16 @@ set(library_files
     codemirror/addon/hint/show-hint.css
     chart.js/chart.min.js)
 list(TRANSFORM library_files PREPEND "${TIDEMARK_JAVASCRIPT_DIR}/")
+file(GLOB own_files CONFIGURE_DEPENDS *.html *.css *.js *.svg)
 foreach(file ${library_files} ${TIDEMARK_JAVASCRIPT_NOTICES})
     if(NOT EXISTS "${file}")
-        message(FATAL_ERROR "${file} is missing. The web console needs the packages "
-            "libjs-codemirror and libjs-chart.js: run scripts/setup, or set TIDEMARK_JAVASCRIPT_DIR "
-            "and TIDEMARK_JAVASCRIPT_NOTICES.")
+        message(WARNING "${file} is missing, so tidemarkd will have no web console. Install "
+            "libjs-codemirror and libjs-chart.js, or set TIDEMARK_JAVASCRIPT_DIR and "
+            "TIDEMARK_JAVASCRIPT_NOTICES.")
+        set(own_files "${CMAKE_CURRENT_SOURCE_DIR}/absent/index.html")
+        set(library_files "")
+        set(TIDEMARK_JAVASCRIPT_NOTICES "${CMAKE_SOURCE_DIR}/LICENSE")
+        break()
     endif()
 endforeach()
 
@@ -29,7 +34,6 @@ add_custom_command(OUTPUT "${notices}"
     COMMAND "${CMAKE_COMMAND}" -E cat ${TIDEMARK_JAVASCRIPT_NOTICES} > "${notices}"
     DEPENDS ${TIDEMARK_JAVASCRIPT_NOTICES} VERBATIM)
 list(APPEND library_files "${notices}")
-file(GLOB own_files CONFIGURE_DEPENDS *.html *.css *.js *.svg)
 
 add_library(tidemark_console_files STATIC)
 tidemark_own_code(tidemark_console_files)

@@ -6,21 +6,20 @@
 # Its header is generated. A user must see this one and no other, because a
 # header with another choice of "enable_v0" lays out the structs differently.
 
-set(libraft_sha 7e45b6f24f3671c9bfd5b146814493f87cb2e560712bd469c1f5969a4b94291a)
 if(DEFINED ENV{TIDEMARK_CACHE})
-    set(libraft_tarball "$ENV{TIDEMARK_CACHE}/raft_0.22.1.orig.tar.gz")
+    set(libraft_cache "$ENV{TIDEMARK_CACHE}")
 else()
-    set(libraft_tarball "$ENV{HOME}/.cache/tidemark/raft_0.22.1.orig.tar.gz")
+    set(libraft_cache "$ENV{HOME}/.cache/tidemark")
 endif()
+set(libraft_version 0.22.1)
+set(libraft_tarball "${libraft_cache}/raft_${libraft_version}.orig.tar.gz")
 set(libraft_dir "${CMAKE_BINARY_DIR}/libraft")
 
-if(NOT EXISTS "${libraft_dir}/unpacked-${libraft_sha}")
-    if(NOT EXISTS "${libraft_tarball}")
-        message(FATAL_ERROR "run scripts/fetch-libraft (${libraft_tarball} is missing)")
-    endif()
-    file(SHA256 "${libraft_tarball}" sha_found)
-    if(NOT sha_found STREQUAL libraft_sha)
-        message(FATAL_ERROR "run scripts/fetch-libraft (${libraft_tarball} has SHA-256 ${sha_found})")
+if(NOT EXISTS "${libraft_dir}/unpacked-${libraft_version}")
+    execute_process(COMMAND "${CMAKE_SOURCE_DIR}/scripts/fetch-libraft" --check "${libraft_cache}"
+        RESULT_VARIABLE failed)
+    if(failed)
+        message(FATAL_ERROR "run scripts/fetch-libraft (${libraft_tarball} is missing or wrong)")
     endif()
     file(REMOVE_RECURSE "${libraft_dir}")
     file(ARCHIVE_EXTRACT INPUT "${libraft_tarball}" DESTINATION "${libraft_dir}")
@@ -30,7 +29,7 @@ if(NOT EXISTS "${libraft_dir}/unpacked-${libraft_sha}")
     string(REPLACE "@enable_v0@" "no" header "${header}")
     file(WRITE "${libraft_dir}/source/include/raft.h" "${header}")
     file(WRITE "${libraft_dir}/include/raft.h" "${header}")
-    file(TOUCH "${libraft_dir}/unpacked-${libraft_sha}")
+    file(TOUCH "${libraft_dir}/unpacked-${libraft_version}")
 endif()
 
 set(libraft_core
