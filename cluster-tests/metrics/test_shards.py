@@ -245,6 +245,10 @@ class Shards(unittest.TestCase):
             expect_complaint(querier)
         with shard_nodes.thanos(THANOS, self.shards, "local") as started_later:
             expect_complaint(started_later)
+        with shard_nodes.thanos(THANOS, self.shards, "distributed") as started_later:
+            wait_until("the metric for the manual's alert", lambda: 1 == sum(
+                value for name, value in web.metrics(started_later.address).items()
+                if re.match(r'thanos_store_nodes_grpc_connections.*store_type="store"', name)))
 
 
 if __name__ == "__main__":
