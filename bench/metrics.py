@@ -116,7 +116,7 @@ def time_path(side: Side, path: str, runs: int, seconds_max: float = math.inf) -
                 raise Failure(f"{side.name}: {path}: {answer[:300]!r}")
             if sum(wall_s for wall_s, _ in times) > seconds_max:
                 break
-    wall_s, cpu_s = map(statistics.median, zip(*times))
+    wall_s, cpu_s = (statistics.median(each[i] for each in times) for i in (0, 1))
     return Timing(wall_s * 1000, cpu_s * 1000, answer)
 
 

@@ -29,7 +29,7 @@ SEQUEL_HOURS = range(DAYS * 24, (DAYS + 6) * 24)
 def time_warm(figures: Figures, sides: list[Side], queries: list[Query], state: str) -> None:
     times: dict[str, list[tuple[float, float]]] = {"ms": [], "CPU ms": []}
     for query in queries:
-        ours, theirs = (time_path(side, query.path, QUERY_RUNS, QUERY_SECONDS_MAX) for side in sides)
+        ours, theirs = (time_path(s, query.path, QUERY_RUNS, QUERY_SECONDS_MAX) for s in sides)
         compare(query, ours.answer, theirs.answer)
         times["ms"].append((ours.wall_ms, theirs.wall_ms))
         times["CPU ms"].append((ours.cpu_ms, theirs.cpu_ms))

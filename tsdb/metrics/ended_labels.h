@@ -19,16 +19,20 @@
 enum { ENDED_LABELS_MAX = 8 };
 
 struct ended_value {
-    const struct ended_value *older;
+    struct ended_value *next;
     struct bytes text;  /* not empty */
     int64_t time_first; /* the times of all its records lie within these */
     int64_t time_last;
     uint32_t last; /* 0: it has no record */
+    /* The series of that record, whose rows can be looked up without reading the page. */
+    bool is_of_chosen_metric;
+    uint64_t series_id;
+    uint64_t series_hash;
 };
 
 struct ended_label {
     struct cached cached;
-    const struct ended_value *newest;
+    struct ended_value *first;    /* a list by ascending series_id, the order of rows in parts */
     struct ended_value malformed; /* the records with invalid labels */
     struct index_map values;
     uint32_t record_count;

@@ -67,8 +67,7 @@ void promql_run_aggregate(struct promql_task *t)
         const struct promql_accumulator *each = strip->items;
         struct promql_series *out = promql_begin(t, group->key, strip->steps);
         for (size_t k = 0; k < strip->steps.count; k++) {
-            promql_set(t->scratch, out, k,
-                       promql_conclude(t, &each[k], (struct bytes){0}));
+            promql_set(t->scratch, out, k, promql_conclude(t, &each[k], (struct bytes){0}));
         }
         promql_emit(t, out);
         sql_arena_reset(t->scratch);
@@ -97,11 +96,13 @@ static void count_series(void *grouping, const struct promql_series *s)
             struct promql_entry *group = promql_map_put(
                 g->groups, promql_labels_set(t->scratch, labels, name, bytes_str(value)));
             if (group->value == NULL) {
-                group->value = promql_series_new(t->arena, group->key, (struct promql_grid){s->times + i, 1});
+                group->value =
+                    promql_series_new(t->arena, group->key, (struct promql_grid){s->times + i, 1});
             }
             out = group->value;
         }
-        size_t at = promql_series_cover(t->arena, out, (struct promql_steps){first + i, 1}, t->grid);
+        size_t at =
+            promql_series_cover(t->arena, out, (struct promql_steps){first + i, 1}, t->grid);
         out->values[at] = promql_has(out, at) ? out->values[at] + 1 : 1;
     }
 }
@@ -243,8 +244,8 @@ static int compare_ranks(const void *a, const void *b)
 
 /* Ranks the series by their float value at 'step', and returns how many are kept, at most 'wanted'.
  * 'ranks' must have an element for every series. */
-static size_t rank_series(const struct promql_task *t, struct sweep *s, size_t step,
-                          size_t wanted, struct rank *ranks)
+static size_t rank_series(const struct promql_task *t, struct sweep *s, size_t step, size_t wanted,
+                          struct rank *ranks)
 {
     size_t count = 0;
     bool is_full = false; /* ranks[wanted - 1] is the score to beat */

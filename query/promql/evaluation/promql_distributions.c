@@ -37,7 +37,8 @@ struct estimator {
     struct bytes labels; /* the labels of the histogram being estimated */
 };
 
-static struct distribution *put_distribution(struct estimator *e, struct bytes labels, const struct promql_series *s)
+static struct distribution *put_distribution(struct estimator *e, struct bytes labels,
+                                             const struct promql_series *s)
 {
     struct promql_entry *entry = promql_map_put(&e->distributions, labels);
     if (entry->value == NULL) {
@@ -85,7 +86,8 @@ static int compare_bounds(const void *a, const void *b)
 
 /* Reads the cumulative buckets at 'step' into 'levels', and returns their number. Series with
  * numerically equal bounds are summed. */
-static size_t read_levels(struct sql_list buckets, struct promql_grid grid, size_t step, struct level *levels)
+static size_t read_levels(struct sql_list buckets, struct promql_grid grid, size_t step,
+                          struct level *levels)
 {
     size_t count = 0;
     sql_charge((size_t)buckets.count * SQL_WORK_STEP);
@@ -217,7 +219,8 @@ static double estimate_native(const struct estimator *e, const struct metric_his
 static void estimate(struct estimator *e, const struct distribution *d)
 {
     struct promql_task *t = e->task;
-    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, e->labels), d->steps);
+    struct promql_series *out =
+        promql_begin(t, promql_labels_drop_name(t->scratch, e->labels), d->steps);
     struct level *levels = sql_take(t->scratch, d->buckets.count * sizeof *levels);
     if (d->buckets.count > 1) {
         qsort((void *)d->buckets.items, d->buckets.count, sizeof(void *), compare_bounds);

@@ -61,8 +61,8 @@ static struct sql_list list_notes(const struct promql_evaluator *e, enum promql_
 
 void promql_emit(struct promql_task *t, const struct promql_series *s)
 {
-    PROMQL_ASSERT(t->arena->context,
-                  s->times >= t->grid.times && s->times + s->count <= t->grid.times + t->grid.count);
+    PROMQL_ASSERT(t->arena->context, s->times >= t->grid.times &&
+                                         s->times + s->count <= t->grid.times + t->grid.count);
     VERIFY(promql_labels_are_sorted(s->labels));
     const struct promql_series part = promql_series_trim(s);
     if (part.count > 0) {

@@ -29,7 +29,8 @@ static void map_series(void *mapping, const struct promql_series *s)
     const struct mapping *m = mapping;
     struct promql_task *t = m->task;
     struct promql_steps steps = promql_steps_of(s, t->grid);
-    struct promql_series *out = promql_begin(t, promql_labels_drop_name(t->scratch, s->labels), steps);
+    struct promql_series *out =
+        promql_begin(t, promql_labels_drop_name(t->scratch, s->labels), steps);
     for (size_t i = 0; i < s->count; i++) {
         if (m->takes_histograms ? promql_has(s, i) : promql_has_float(s, i)) {
             promql_set(t->scratch, out, i, m->map(m, promql_at(s, i), steps.first + i));
@@ -295,7 +296,8 @@ static const struct promql_function functions[] = {
     {"topk", "vnv", promql_run_top, PROMQL_AGGREGATES | SORTS, .variant = 1},
     {"bottomk", "vnv", promql_run_top, PROMQL_AGGREGATES | SORTS, .variant = -1},
 
-    SLIDE("rate", promql_over_change, promql_slide_change, PROMQL_COUNTER | FRAMED, .variant = PROMQL_PER_SECOND),
+    SLIDE("rate", promql_over_change, promql_slide_change, PROMQL_COUNTER | FRAMED,
+          .variant = PROMQL_PER_SECOND),
     SLIDE("increase", promql_over_change, promql_slide_change, PROMQL_COUNTER | FRAMED),
     SLIDE("delta", promql_over_change, promql_slide_change, FRAMED),
     OVER("irate", promql_over_last_change, PROMQL_COUNTER),
@@ -303,16 +305,22 @@ static const struct promql_function functions[] = {
     SLIDE("resets", promql_over_resets, promql_slide_events, PROMQL_TAKES_ANCHORED),
     SLIDE("changes", promql_over_changes, promql_slide_events, PROMQL_TAKES_ANCHORED),
     SLIDE("deriv", promql_over_floats, promql_slide_regression, FLOATS),
-    {"predict_linear", "vmn", promql_run_over_time, FLOATS, .over = promql_over_floats, .slide = promql_slide_regression},
+    {"predict_linear", "vmn", promql_run_over_time, FLOATS, .over = promql_over_floats,
+     .slide = promql_slide_regression},
     SLIDE("sum_over_time", promql_over_statistic, promql_slide_statistic, 0, .variant = PROMQL_SUM),
     SLIDE("avg_over_time", promql_over_statistic, promql_slide_statistic, 0, .variant = PROMQL_AVG),
-    SLIDE("min_over_time", promql_over_statistic, promql_slide_statistic, FLOATS, .variant = PROMQL_MIN),
-    SLIDE("max_over_time", promql_over_statistic, promql_slide_statistic, FLOATS, .variant = PROMQL_MAX),
+    SLIDE("min_over_time", promql_over_statistic, promql_slide_statistic, FLOATS,
+          .variant = PROMQL_MIN),
+    SLIDE("max_over_time", promql_over_statistic, promql_slide_statistic, FLOATS,
+          .variant = PROMQL_MAX),
     OVER("count_over_time", promql_over_statistic, 0, .variant = PROMQL_COUNT),
     OVER("present_over_time", promql_over_statistic, 0, .variant = PROMQL_GROUP),
-    SLIDE("stddev_over_time", promql_over_floats, promql_slide_variance, FLOATS, .variant = PROMQL_STDDEV),
-    SLIDE("stdvar_over_time", promql_over_floats, promql_slide_variance, FLOATS, .variant = PROMQL_STDVAR),
-    {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_floats, .slide = promql_slide_quantile},
+    SLIDE("stddev_over_time", promql_over_floats, promql_slide_variance, FLOATS,
+          .variant = PROMQL_STDDEV),
+    SLIDE("stdvar_over_time", promql_over_floats, promql_slide_variance, FLOATS,
+          .variant = PROMQL_STDVAR),
+    {"quantile_over_time", "vnm", promql_run_over_time, FLOATS, .over = promql_over_floats,
+     .slide = promql_slide_quantile},
     OVER("first_over_time", promql_over_first, PROMQL_KEEPS_NAME),
     OVER("last_over_time", promql_over_last, PROMQL_KEEPS_NAME),
     /* A MetricsQL function, which vmalert uses to restore its alerts. */

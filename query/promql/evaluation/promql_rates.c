@@ -219,8 +219,9 @@ void promql_slide_change(const struct promql_sliding *s)
         }
         if (change != 0) {
             int64_t end_ms = promql_end_at(all->task, all->node, step);
-            struct reach r = reach_of((struct promql_period){times[first], times[end - 1]},
-                                      (double)(end - first - 1), end_ms - all->node->range_ms, end_ms);
+            struct reach r =
+                reach_of((struct promql_period){times[first], times[end - 1]},
+                         (double)(end - first - 1), end_ms - all->node->range_ms, end_ms);
             change *= extend(r, is_counter, values[first], change) / seconds;
         }
         s->results[step] = change;
@@ -335,8 +336,7 @@ struct promql_sample promql_over_changes(const struct promql_window *w)
         if (x.histogram != NULL && y.histogram != NULL) {
             count += !promql_histogram_equal(x.histogram, y.histogram);
         } else {
-            count += x.histogram != y.histogram ||
-                     differ(x.value, y.value);
+            count += x.histogram != y.histogram || differ(x.value, y.value);
         }
     }
     return promql_float(count);

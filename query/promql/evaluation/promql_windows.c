@@ -9,7 +9,7 @@ struct slider {
     const struct promql_node *node; /* the selector or subquery */
     struct promql_sink output;
     void (*slide)(struct slider *s, const struct promql_series *samples);
-    struct promql_task near; /* the task, with only the steps that can see the current series */
+    struct promql_task near;  /* the task, with only the steps that can see the current series */
     const double *parameters; /* the function's scalar argument at each step; may be NULL */
     bool gives_times;
     struct promql_history history;
@@ -417,7 +417,7 @@ static void check_counter_name(const struct slider *s, struct bytes labels)
 }
 
 static void slide_windows(struct slider *s, const struct promql_series *samples,
-const double *parameters, struct promql_series *out)
+                          const double *parameters, struct promql_series *out)
 {
     struct promql_task *t = &s->near;
     const struct promql_function *f = t->node->function;
@@ -437,7 +437,8 @@ const double *parameters, struct promql_series *out)
             continue;
         }
         /* A function without 'slide' reads only a few floats of a window. */
-        sql_charge(f->slide != NULL || samples->histograms != NULL ? w.samples.count * 4 : SQL_WORK_STEP);
+        sql_charge(f->slide != NULL || samples->histograms != NULL ? w.samples.count * 4
+                                                                   : SQL_WORK_STEP);
         w.parameter = parameters != NULL ? parameters[step] : 0;
         struct promql_sample sample = f->over(&w);
         if (sample.histogram != NULL) {
@@ -498,8 +499,9 @@ void promql_run_over_time(struct promql_task *t)
                     f->name);
     }
     if (t->node->args.count > 1) {
-        s.parameters = f->slide == promql_slide_quantile ? promql_quantiles(t, promql_arg(t->node, 0))
-                                                       : promql_scalar(t, promql_arg(t->node, 1));
+        s.parameters = f->slide == promql_slide_quantile
+                           ? promql_quantiles(t, promql_arg(t->node, 0))
+                           : promql_scalar(t, promql_arg(t->node, 1));
     }
     read_samples(&s);
 }

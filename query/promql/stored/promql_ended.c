@@ -15,10 +15,12 @@ struct finder {
     const struct promql_matcher *matchers[ENDED_LABELS_MAX];
     size_t matcher_count;
     struct ended_labels labels; /* one for each of those matchers, and then one for the items */
+    const struct ended_set *ended;
     size_t file;
     size_t word_count; /* of a bitmap of the file's records */
     struct ended_scan scan;
     struct sql_arena arena; /* reset for each file */
+    struct sql_arena scratch;
 };
 
 static void release(void *finder)
@@ -86,13 +88,17 @@ struct marking {
     uint64_t *marks;
 };
 
+static inline bool is_allowed(const uint64_t *allowed, uint32_t record)
+{
+    return allowed == NULL || (allowed[record / WORD_BITS] >> (record % WORD_BITS) & 1) != 0;
+}
+
 /* Marks up to 'count' allowed records of a value, from 'record' down. Returns the next, or 0. */
 static uint32_t mark(const struct marking *m, uint32_t record, size_t count)
 {
     for (; record > 0 && count > 0; record = m->index->before[record]) {
-        uint64_t bit = UINT64_C(1) << (record % WORD_BITS);
-        if (m->allowed == NULL || (m->allowed[record / WORD_BITS] & bit) != 0) {
-            m->marks[record / WORD_BITS] |= bit;
+        if (is_allowed(m->allowed, record)) {
+            m->marks[record / WORD_BITS] |= UINT64_C(1) << (record % WORD_BITS);
             count--;
         }
     }
@@ -126,7 +132,7 @@ static const uint64_t *narrow(struct finder *f, size_t label, const uint64_t *al
         }
         return m.marks;
     }
-    for (const struct ended_value *v = m.index->newest; v != NULL; v = v->older) {
+    for (const struct ended_value *v = m.index->first; v != NULL; v = v->next) {
         if (is_in_period(f, v) && promql_matches(matcher, v->text)) {
             mark(&m, v->last, SIZE_MAX);
         }
@@ -146,6 +152,26 @@ static bool adds_item(const struct promql_search *search, struct bytes text)
     return adds;
 }
 
+/* Tries to list a value by its last series without reading a page. The indexes and the choice of
+ * metrics must then have tested every matcher. */
+static bool settles_unread(struct finder *f, const struct ended_value *v, const uint64_t *allowed)
+{
+    const struct promql_search *search = f->request.search;
+    size_t tested_count = f->matcher_count + (f->choice.value_count > 0 ? 1 : 0);
+    if (search->items->are_names || tested_count < search->matchers.count ||
+        !v->is_of_chosen_metric || !is_allowed(allowed, v->last) ||
+        id_list_has_between(&f->ended->files[f->file].dead, v->series_id, v->series_id)) {
+        return false;
+    }
+    const struct series series = {
+        .id = v->series_id, .hash = v->series_hash, .vgroup = series_vgroup(v->series_hash) & 7};
+    sql_arena_reset(&f->scratch);
+    const struct promql_stored stored = {
+        promql_labels_set(&f->scratch, bytes_str(""), search->items->name, v->text), &series,
+        .table = f->request.table};
+    return search->items->settles(search->self, &stored);
+}
+
 struct walk {
     struct bytes text;
     uint32_t record; /* the next one of the value */
@@ -157,8 +183,8 @@ static void find_items(struct finder *f, const uint64_t *allowed)
     const struct marking m = begin_marking(f, f->matcher_count, allowed);
     struct walk *walks = sql_take(&f->arena, m.index->values.count * sizeof *walks);
     size_t count = 0;
-    for (const struct ended_value *v = m.index->newest; v != NULL; v = v->older) {
-        if (is_in_period(f, v)) {
+    for (const struct ended_value *v = m.index->first; v != NULL; v = v->next) {
+        if (is_in_period(f, v) && !settles_unread(f, v, allowed)) {
             walks[count++] = (struct walk){v->text, v->last};
         }
     }
@@ -245,10 +271,10 @@ static bool plan(struct finder *f)
 
 void promql_search_ended(const struct promql_ended_search *request)
 {
-    struct finder f = {.request = *request, .arena = {.context = request->search->context}};
-    const struct ended_set *ended =
-        series_set_ended(view_series_set(request->gaps->view, request->gaps->table));
-    if (ended == NULL) {
+    struct sql_context *c = request->search->context;
+    struct finder f = {.request = *request, .arena = {.context = c}, .scratch = {.context = c}};
+    f.ended = series_set_ended(view_series_set(request->gaps->view, request->gaps->table));
+    if (f.ended == NULL) {
         return;
     }
     struct sql_undo undo = {.release = release, .object = &f};
@@ -259,9 +285,10 @@ void promql_search_ended(const struct promql_ended_search *request)
         ended_scan_keep_to_woken(&f.scan);
     }
     examine_rest(&f);
-    for (; uses_indexes && f.file < ended->count; f.file++) {
+    for (; uses_indexes && f.file < f.ended->count; f.file++) {
         search_file(&f);
     }
     sql_undo_pop(&undo);
+    sql_arena_deinit(&f.scratch);
     sql_arena_deinit(&f.arena);
 }

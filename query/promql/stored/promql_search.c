@@ -460,7 +460,7 @@ static void search_table(struct searcher *s, const struct table *t)
      * be skipped. */
     s->uses_gaps = !promql_has_frozen(c, t, search->period);
     promql_search_ended(
-        &(struct promql_ended_search){search, &s->gaps, s->places, examine_ended, s});
+        &(struct promql_ended_search){search, s->table, &s->gaps, s->places, examine_ended, s});
     label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
     narrow_by_lists(s);
     for (uint32_t i = 0; i < search->matchers.count; i++) {

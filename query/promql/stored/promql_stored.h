@@ -98,6 +98,7 @@ void promql_stored_sort(struct sql_list stored);
 
 struct promql_ended_search {
     const struct promql_search *search;
+    enum promql_table table;
     const struct series_gaps *gaps;                      /* the table, its view and the period */
     const size_t *places;                                /* of each enum metric_tag in the table */
     void (*examine)(void *self, const struct series *s); /* 's' is valid only during the call */
