@@ -112,8 +112,6 @@ services:
       - query
       - --endpoint.sd-config-file=/etc/endpoints.yaml
       - --no-query.partial-response
-      # Accepts the history of expired samples.
-      - --query.auto-downsampling
       - --query.promql-engine=thanos
       - --query.mode=${THANOS_MODE:-local}
     ports: ["127.0.0.1:${THANOS_PORT:-10902}:10902"]
