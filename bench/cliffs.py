@@ -12,6 +12,7 @@ import shutil
 import statistics
 import sys
 
+import cliffs_ranges
 import cliffs_reports
 import cliffs_scans
 from cliffs_subject import Subject
@@ -23,6 +24,7 @@ from versus_duckdb import answer_of, compare, copy_table, loading, progress, run
 from versus_states import Stored, measure_states
 
 SUBJECTS = {
+    "ranges": cliffs_ranges.subject,
     "reports": cliffs_reports.subject,
     "scans": cliffs_scans.subject,
 }

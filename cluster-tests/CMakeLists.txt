@@ -153,7 +153,7 @@ endforeach()
 
 # Generated SQL
 cluster_python_test(sql-comparison sql-comparison/compare.py LONG SKIP_TEXT
-    CLASSES Corpus Joins Listed Random Reports Types Views)
+    CLASSES Corpus Joins Listed Random Ranges Reports Types Views)
 cluster_python_test(sql-model sql-model/model.py BUSY LONG SKIP_CODE LABELS sanitized
     ARGS --seconds 45)
 cluster_python_test(sql-model-tier sql-model/model.py LONG SKIP_CODE

@@ -4,6 +4,7 @@
 compare.py PROGRAMS Random   generated statements over generated rows
 compare.py PROGRAMS Joins    generated joins and subqueries, with the rewrites on and off
 compare.py PROGRAMS Reports  generated WITH queries, star joins and grouping sets, likewise
+compare.py PROGRAMS Ranges   generated joins and subqueries on ranges
 compare.py PROGRAMS Listed   the statements in statements/
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
 compare.py PROGRAMS Types    a table for each declared type of stored_types.py
@@ -11,10 +12,11 @@ compare.py PROGRAMS Corpus   corpus.sql on three nodes; also ../shared/sql-corpu
 
 Random runs 300 statements from seed 1, and 20,000 from a new seed with TIDEMARK_ROUNDS=full.
 TIDEMARK_SEED sets the first seed and TIDEMARK_SQL_STATEMENTS the number. Each seed makes its own
-rows and 100 statements. Joins is the same, with 400 and 100,000 statements.
+rows and 100 statements. Joins is the same, with 400 and 100,000 statements, and Ranges with 300 and
+50,000.
 
-The modes of modes.py take turns by seed in Random and Joins. TIDEMARK_SQL_MODE chooses one mode
-for all parts but Corpus.
+The modes of modes.py take turns by seed in Random, Joins and Ranges. TIDEMARK_SQL_MODE chooses
+one mode for all parts but Corpus.
 """
 
 import collections
@@ -37,6 +39,7 @@ except ModuleNotFoundError as missing:
 import join_trees  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
+import range_joins  # noqa: E402
 import reports  # noqa: E402
 import stored_types  # noqa: E402
 from expressions import ZONES  # noqa: E402
@@ -54,7 +57,8 @@ EXPLAINED_EVERY = 2  # statements, in the mode spill
 
 
 class Comparison(unittest.TestCase):
-    switch = "push_down"  # each statement runs with this setting on and off
+    switch = "push_down"  # each statement runs with this setting in each of the positions
+    positions = ("on", "off")
 
     def setUp(self):
         if postgres.program_folder() is None:
@@ -109,7 +113,7 @@ class Comparison(unittest.TestCase):
         """Returns PostgreSQL's answer."""
         expected = ask(self.other, answers.dialect(text, postgres=True))
         text = answers.dialect(text, postgres=False)
-        for value in ("on", "off"):
+        for value in self.positions:
             self.end_failed_transactions()
             self.own.execute(f"SET {self.switch} = {value}")
             found = answers.difference(ask(self.own, text), expected, ordered)
@@ -216,6 +220,32 @@ class Reports(Comparison):
         self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
         if self.outcomes.total() > 2 * STATEMENTS_PER_SEED:
             self.assertEqual(set(seen), set(reports.STEPS))
+
+
+class Ranges(Comparison):
+    switch = "query_rewrites"
+    positions = ("on",)  # Joins covers the nested loops
+
+    def test_generated_range_joins_have_the_same_answers(self):
+        seen = collections.Counter()
+        for seed in seeds_of("Ranges", 300, 50000):
+            self.enter_mode(modes.mode_of(seed, MODE))
+            self.on_both(f"SET TIME ZONE '{'Europe/Berlin' if seed % 2 else 'UTC'}'")
+            generator = range_joins.Generator(random.Random(seed), seed)
+            for own, other in generator.definitions():
+                self.own.execute(own)
+                self.other.execute(other)
+            for _ in range(STATEMENTS_PER_SEED):
+                text = generator.query()
+                self.compare(f"seed {seed}", text, False)
+                plan = answers.ask(self.own, f"EXPLAIN {answers.dialect(text, postgres=False)}")
+                seen.update(step for step in range_joins.STEPS if step in str(plan.rows))
+        print(f"plans with these steps: {dict(seen)}")
+        self.check_differences()
+        self.assertEqual(self.outcomes["errors"], 0)
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+        if self.outcomes.total() > STATEMENTS_PER_SEED:
+            self.assertEqual(set(seen), set(range_joins.STEPS))
 
 
 class Listed(Comparison):

@@ -509,7 +509,7 @@ struct sql_datum sql_eval_single(struct sql_operator *op, const struct sql_expr 
     }
     struct sql_datum datum = sql_datum_at(sql_eval_each_row(op, e, sql_all_rows(1)), 0);
     unsigned varies = SQL_VARIES | (run->program->has_effects ? SQL_HAS_OBSERVER : 0);
-    if ((e->traits & varies) == 0) {
+    if ((e->traits & varies) == 0 && !sql_failed(run->context)) {
         if (!datum.null) {
             datum.value = sql_copy(&run->arena, e->type, datum.value);
         }

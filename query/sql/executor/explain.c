@@ -6,6 +6,7 @@
 #include "base/text/json_text.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/executor/executor.h"
+#include "sql/planner/joins/range_bounds.h"
 #include "tsdb/query/query.h"
 
 struct printer {
@@ -143,12 +144,17 @@ static void print_test(struct printer *p, const struct sql_scan *scan,
         sql_print_expression(p->run, test->condition, out);
         return;
     }
-    bool of_left = test->join->key_source == SQL_KEYS_OF_LEFT;
+    const struct sql_plan *join = test->join;
+    bool is_bound = test->key >= join->values.count;
+    bool of_left = (is_bound ? join->build : join->key_source) == SQL_KEYS_OF_LEFT;
+    struct sql_list keys = of_left ? join->values : join->right_values;
+    const struct sql_expr *value =
+        is_bound ? join->range->bounds[test->key - keys.count].values[of_left ? 0 : 1]
+                 : keys.items[test->key];
     buf_printf(out, "(%s %s %s key ",
                table_field(scan->table, (struct stored_index){test->source}).name,
                sql_comparison_name(test->comparison), of_left ? "left" : "right");
-    sql_print_expression(
-        p->run, (of_left ? test->join->values : test->join->right_values).items[test->key], out);
+    sql_print_expression(p->run, value, out);
     buf_put_u8(out, ')');
 }
 
@@ -245,6 +251,17 @@ static void print_scan(struct printer *p, const struct sql_plan *plan)
     print_value(p, "Rows expected", plan->limit);
 }
 
+static void print_range(struct printer *p, const struct sql_range *range)
+{
+    for (uint32_t i = 0; range != NULL && i < range->count; i++) {
+        const struct sql_range_bound *bound = &range->bounds[i];
+        sql_print_expression(p->run, bound->values[0], next_item(p, "Range", " AND "));
+        buf_printf(&p->line, " %s ", sql_comparison_name(bound->comparison));
+        sql_print_expression(p->run, bound->values[1], &p->line);
+    }
+    end_items(p);
+}
+
 static void print_join_keys(struct printer *p, const struct sql_plan *plan)
 {
     struct sql_list left = plan->values;
@@ -253,6 +270,7 @@ static void print_join_keys(struct printer *p, const struct sql_plan *plan)
     right.count = left.count;
     print_list(p, "Left keys", left, ", ");
     print_list(p, "Right keys", right, ", ");
+    print_range(p, plan->range);
     if (plan->build != SQL_KEYS_OF_NONE) {
         buf_printf(next_item(p, "Read first", ""), "%s",
                    plan->build == SQL_KEYS_OF_LEFT ? "left" : "right");
@@ -303,7 +321,10 @@ static const char *method_of(const struct sql_plan *join)
         return join->merge.asof != 0 ? "ASOF" : "Merge";
     }
     if (join->correlation.slots.count > 0) {
-        return "Lateral";
+        return join->shared != NULL ? "Batched Lateral" : "Lateral";
+    }
+    if (join->values.count == 0 && join->range != NULL) {
+        return "Range";
     }
     return join->values.count > 0 ? "Hash" : "Nested Loop";
 }
@@ -339,6 +360,9 @@ static const char *name_of(const struct sql_plan *plan)
                                                          [SQL_PLAN_WINDOW] = "Window",
                                                          [SQL_PLAN_TOP] = "Top of Groups",
                                                          [SQL_PLAN_GAP_FILL] = "Gap Fill"};
+    if (plan->kind == SQL_PLAN_WORKING && plan->shared->name == NULL) {
+        return "Outer Rows";
+    }
     const char *name = names[plan->with != NULL ? SQL_PLAN_SHARED : plan->kind];
     return name != NULL ? name : "Step";
 }

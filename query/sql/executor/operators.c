@@ -32,7 +32,10 @@ static const struct sql_operator_type *type_of(const struct sql_plan *plan)
     if (plan->key_filters.count > 0) {
         return &sql_key_filter_operator;
     }
-    return plan->correlation.slots.count > 0 ? &sql_lateral_join_operator : types[plan->kind];
+    if (plan->correlation.slots.count > 0) {
+        return plan->shared != NULL ? &sql_batched_join_operator : &sql_lateral_join_operator;
+    }
+    return types[plan->kind];
 }
 
 void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_program *program,

@@ -19,7 +19,7 @@ struct sql_plan *sql_lift_from_lateral(struct sql_program *p, struct sql_plan *j
 {
     const struct sql_plan *inner = join->right;
     if (join->correlation.slots.count == 0 || join->correlation.is_volatile ||
-        join->join != SQL_JOIN_INNER || inner->kind != SQL_PLAN_JOIN ||
+        join->shared != NULL || join->join != SQL_JOIN_INNER || inner->kind != SQL_PLAN_JOIN ||
         inner->join >= SQL_JOIN_RIGHT || inner->correlation.slots.count > 0 ||
         inner->merge.is_used || inner->is_subquery) {
         return NULL;

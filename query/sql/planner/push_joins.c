@@ -3,6 +3,7 @@
  * the series, times and rows that cannot match. A runtime filter above such a scan drops further
  * rows, and works even if there are too many keys for the scan. */
 #include "sql/planner/joins/join_planning.h"
+#include "sql/planner/joins/range_bounds.h"
 
 enum { LISTED_COUNT_MAX = 32 };
 
@@ -62,7 +63,9 @@ static void receive(struct passing *s, struct sql_plan *scan, const struct sql_e
 {
     struct sql_program *p = s->program;
     s->test.source = sql_info(p, column)->source;
-    if (can_receive(&scan->scan, s->test.source, s->test.comparison)) {
+    bool is_bound = s->test.key >= s->test.join->values.count;
+    if (can_receive(&scan->scan, s->test.source, s->test.comparison) &&
+        (!is_bound || s->test.source == 0)) {
         sql_list_add(p->arena, &scan->scan.listed,
                      memcpy(sql_take(p->arena, sizeof s->test), &s->test, sizeof s->test));
         sql_choose_keys(p, scan);
@@ -255,16 +258,43 @@ static void pass_filters(struct sql_program *p, struct sql_plan *join, bool to_r
     }
 }
 
-static void choose_first_input(struct sql_program *p, struct sql_plan *join)
+/* Limits the times of the scans of input 'side' by the bounds of a range. Returns whether a scan
+ * has taken a bound. */
+static bool pass_bounds(struct sql_program *p, struct sql_plan *join, struct sql_range *range,
+                        size_t side)
 {
+    bool has_arrived = false;
+    for (uint32_t i = 0; range != NULL && i < range->count; i++) {
+        struct sql_range_bound *bound = &range->bounds[i];
+        struct passing s = {.program = p,
+                            .test = {.comparison = sql_bound_comparison(bound, side),
+                                     .join = join,
+                                     .key = join->values.count + i},
+                            .type = bound->values[side]->type};
+        if (!bound->is_open[side]) {
+            pass_key(&s, side == 0 ? &join->left : &join->right, bound->values[side]);
+        }
+        bound->narrows_scan = s.has_arrived;
+        has_arrived |= s.has_arrived;
+    }
+    return has_arrived;
+}
+
+/* 'range' is that of the join, and may be NULL. */
+static void choose_first_input(struct sql_program *p, struct sql_plan *join,
+                               struct sql_range *range)
+{
+    bool narrows = false;
     double left = sql_estimate_rows(p, join->left);
     double right = sql_estimate_rows(p, join->right);
     bool is_left =
         join->key_source == SQL_KEYS_OF_NONE ? left < right : join->key_source == SQL_KEYS_OF_LEFT;
     if (join->join == SQL_JOIN_INNER || join->join == (is_left ? SQL_JOIN_LEFT : SQL_JOIN_RIGHT)) {
         pass_filters(p, join, is_left);
+        narrows = (is_left ? right : left) >= filtered_rows_min &&
+                  pass_bounds(p, join, range, is_left ? 1 : 0);
     }
-    if (join->filtered_keys != 0 || left > small_rows || right > small_rows ||
+    if (join->filtered_keys != 0 || narrows || left > small_rows || right > small_rows ||
         (is_left && join->join == SQL_JOIN_RIGHT)) {
         join->build = is_left ? SQL_KEYS_OF_LEFT : SQL_KEYS_OF_RIGHT;
     }
@@ -276,9 +306,12 @@ void sql_add_key_filters(struct sql_program *p, struct sql_plan *plan)
         !sql_continue(p->arena->context)) {
         return;
     }
-    if (plan->kind == SQL_PLAN_JOIN && plan->values.count > 0 && !plan->merge.is_used &&
-        !sql_tree_is_unstable(p, plan)) {
-        choose_first_input(p, plan);
+    if (plan->kind == SQL_PLAN_JOIN && plan->correlation.slots.count == 0 && !plan->merge.is_used) {
+        struct sql_range *range = sql_find_range(p, plan->conditions, plan->left->columns);
+        plan->range = range;
+        if ((plan->values.count > 0 || range != NULL) && !sql_tree_is_unstable(p, plan)) {
+            choose_first_input(p, plan, range);
+        }
     }
     sql_add_key_filters(p, plan->kind == SQL_PLAN_WITH ? plan->shared->plan : NULL);
     sql_add_key_filters(p, plan->left);

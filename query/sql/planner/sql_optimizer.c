@@ -76,6 +76,15 @@ static void derive_conditions(struct sql_program *p, struct sql_list from, struc
     }
 }
 
+/* Whether the join of a subquery, or an earlier condition on its result, may remove rows for which
+ * 'e' fails. */
+static bool is_guarded_by(const struct sql_plan *join, const struct sql_expr *e,
+                          const struct split *s)
+{
+    return join->is_subquery && sql_may_fail(e) &&
+           (join->test != SQL_TEST_NONE || s->above.count > 0 || !can_move(e, join->left->columns));
+}
+
 static void split_at_join(struct sql_program *p, struct sql_plan *join, struct sql_list conditions,
                           struct split *s)
 {
@@ -90,7 +99,7 @@ static void split_at_join(struct sql_program *p, struct sql_plan *join, struct s
     for (uint32_t i = 0; i < conditions.count; i++) {
         struct sql_expr *e = conditions.items[i];
         struct sql_list *to = is_inner ? &own : &s->above;
-        if (join->is_subquery && sql_may_fail(e)) {
+        if (is_guarded_by(join, e, s)) {
             to = &s->above;
         } else if (!keeps_right && can_move(e, join->left->columns)) {
             to = &s->left;
@@ -396,6 +405,16 @@ static void prune_shared(struct pruner *r, struct sql_shared *shared)
     shared->columns = columns;
 }
 
+/* Removes the batched joins of scalar subqueries that nothing reads, because those may fail. */
+static struct sql_plan *skip_unread_subqueries(const struct pruner *r, struct sql_plan *plan)
+{
+    while (plan != NULL && plan->is_subquery && plan->shared != NULL &&
+           keep_needed(r, plan->right->columns, plan->right->columns).count == 0) {
+        plan = plan->left;
+    }
+    return plan;
+}
+
 /* Works from the root down, so that a node's readers have marked their columns before its turn. */
 static void prune(struct pruner *r, struct sql_plan *plan)
 {
@@ -414,6 +433,7 @@ static void prune(struct pruner *r, struct sql_plan *plan)
         prune_view_calls(r, plan);
     }
     sql_plan_visit(plan, mark, r);
+    plan->left = skip_unread_subqueries(r, plan->left);
     /* The right input of a lateral join reads slots rather than left columns, so the inputs can be
      * pruned in either order. */
     if (plan->left != NULL) {

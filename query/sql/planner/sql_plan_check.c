@@ -315,7 +315,8 @@ static bool check_inputs(struct checker *k, const struct sql_plan *plan)
         return check_with(k, plan);
     }
     bool ok = plan->left == NULL || check_plan(k, plan->left);
-    if (ok && plan->kind == SQL_PLAN_RECURSIVE) {
+    bool is_batched = plan->kind == SQL_PLAN_JOIN && plan->shared != NULL;
+    if (ok && (plan->kind == SQL_PLAN_RECURSIVE || is_batched)) {
         k->repeating[plan->shared->index] = true;
         ok = check_plan(k, plan->right);
         k->repeating[plan->shared->index] = false;
@@ -373,7 +374,7 @@ static bool check_kind(struct checker *k, const struct sql_plan *plan, uint32_t 
                                 (plan->values.count > 0 && plan->join != SQL_JOIN_RIGHT)) &&
                check_list(k, plan->values, set) && check_list(k, plan->correlation.args, set) &&
                all_fill(k, plan->correlation.args, plan->correlation.slots) &&
-               all_fill(k, plan->values, plan->right_values) &&
+               (plan->shared != NULL || all_fill(k, plan->values, plan->right_values)) &&
                check_list(k, plan->right_values, new_set(k, plan->right->columns)) &&
                add_columns(k, plan->right->columns, set);
     case SQL_PLAN_APPEND:

@@ -87,4 +87,24 @@ UNUSED_OK static const char *plan_of(struct sql_fixture *f, const char *query)
     return sql_fixture_run(f, bytes_str(text));
 }
 
+/* The plan has the step, and gives the rows of the query as it is written. */
+UNUSED_OK static void expect_rewrite(struct sql_fixture *f, const char *query, const char *step)
+{
+    struct buf written = {0};
+    struct buf planned = {0};
+    f->settings.rewrites_off = true;
+    digest_rows(f, query, &written);
+    f->settings.rewrites_off = false;
+    const char *plan = plan_of(f, query);
+    test_context("%s gives %s", query, plan);
+    EXPECT(strstr(plan, step) != NULL);
+    for (size_t memory = 2; memory-- > 0;) {
+        f->settings.work_memory = memory;
+        digest_rows(f, query, &planned);
+        EXPECT_STR((const char *)planned.data, (const char *)written.data);
+    }
+    buf_deinit(&written);
+    buf_deinit(&planned);
+}
+
 #endif

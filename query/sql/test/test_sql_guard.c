@@ -112,6 +112,8 @@ static const char *const varied[] = {
     "GROUP (ORDER BY x) FROM m WHERE upper(host) <> 'C' AND rack IN (1, 2) GROUP BY ROLLUP (host)",
     "SELECT a.i, (SELECT max(b.i) FROM m b WHERE b.i < a.i OR lower(b.host) ~ '(x|y)+'), sum(a.x) "
     "OVER (PARTITION BY a.host ORDER BY a.time) FROM m a FULL JOIN m c USING (time) ORDER BY 1",
+    "SELECT (SELECT min(b) FROM generate_series(1, 40) b WHERE b::text > a::text AND b < a) FROM "
+    "generate_series(1, 40) a",
     "WITH RECURSIVE r(n) AS (SELECT 1 UNION SELECT n + 1 FROM r WHERE n < 40) SELECT "
     "to_json(array_agg(ROW(n, repeat('\"', 2000), exp(n::numeric)))) FROM (TABLE r EXCEPT "
     "SELECT i FROM m) e",

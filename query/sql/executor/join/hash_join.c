@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The hash join. One input, the build side, is stored, with the rows of each key in a chain;
  * without keys there is one chain. The rows of the other input, the probe side, look up their
- * partners.
+ * partners. If the join also has inequalities, a range index replaces long chains (range_index.h).
  *
  * The plan may name the input that it expects to be smaller, which is read first. An estimate can
  * be wrong, so if that input goes on for long, the join reads both in turn. The one that ends first
@@ -19,6 +19,7 @@
 
 #include "sql/executor/join/joins.h"
 #include "sql/executor/join/key_ranks.h"
+#include "sql/executor/join/range_index.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
@@ -58,12 +59,14 @@ struct join {
     bool is_unique;         /* all build keys are distinct, so a key's number is its build row */
     bool is_borrowed;       /* the build side belongs to another operator (sql_slices.h) */
     struct matches build_matches;
+    struct sql_range_index *index; /* in 'links'; used instead of the chains unless it is NULL */
 
     struct matches probe_matches; /* for the current probe batch */
     uint32_t *numbers;            /* key number of each row of the probe batch */
     bool has_one_key;             /* all rows of the batch have the key numbers[0] */
     uint32_t row;                 /* next probe row to pair */
     uint32_t next; /* next build row for 'row'; SQL_NO_ROW: its chain is not started */
+    struct sql_range_search search;
     bool probe_ended;
     struct sql_pairs pairs;
 
@@ -114,7 +117,8 @@ static size_t size_held(const struct join *j, const struct sql_join_input *build
     uint64_t span = (uint64_t)build->greatest - (uint64_t)build->least;
     size_t ranks_size =
         build->key_count == 1 && j->parts.levels == NULL ? sql_key_ranks_size(rows, span) : 0;
-    if (ranks_size == 0) {
+    bool needs_index = j->op.plan->range != NULL && span < rows->count / SQL_RANGE_KEY_ROWS_MIN;
+    if (ranks_size == 0 || needs_index) {
         return size + (rows->count * (LINKS_SIZE + (build->key_count * sizeof(struct sql_datum))));
     }
     return size + ranks_size + (rows->count * RANKED_LINKS_SIZE);
@@ -146,7 +150,8 @@ static void link_rows(struct join *j)
     j->chain = sql_new(&j->links, count, sizeof *j->chain);
     j->key_count = number_keys(j);
     j->is_unique = j->key_count == count;
-    if (!j->is_unique && !sql_failed(j->op.run->context)) {
+    j->index = sql_range_index_build(&j->links, build, j->chain, j->key_count);
+    if (!j->is_unique && j->index == NULL && !sql_failed(j->op.run->context)) {
         size_t size = j->key_count * sizeof *j->heads;
         j->heads = memset(sql_take(&j->links, size), 0xff, size);
         for (size_t row = count; row-- > 0;) {
@@ -166,6 +171,7 @@ static void forget_build_side(struct join *j)
 {
     j->build_matches = (struct matches){0};
     j->ranks = (struct sql_key_ranks){0};
+    j->index = NULL;
     sql_key_table_deinit(&j->keys);
     sql_arena_deinit(&j->links);
     sql_join_forget(j->build);
@@ -250,6 +256,9 @@ static bool read_first_input(struct join *j)
     sql_rows_trim(&j->build->rows);
     if (j->build->ended && plan->filtered_keys != 0 && !sql_failed(j->op.run->context)) {
         sql_join_publish_sets(j->build);
+    }
+    if (j->build->ended) {
+        sql_range_publish_extremes(j->build);
     }
     /* Check the size again: merged slices may need a hash table even if each slice alone suited key
      * ranks. */
@@ -398,6 +407,9 @@ static void look_up_batch(struct join *j)
             }
         }
     }
+    if (j->index != NULL && !sql_failed(a->context)) {
+        j->search = sql_range_search_batch(j->index, in, j->numbers, j->has_one_key);
+    }
 }
 
 static void load_probe(struct join *j)
@@ -508,9 +520,23 @@ static void pad_in_place(struct join *j, struct sql_pairs *p)
     j->probe_matches.checked = count;
 }
 
-static void find_matches(struct join *j, struct sql_pairs *p)
+static void pair_in_range(struct join *j, struct sql_pairs *p)
 {
-    if (j->is_unique) {
+    if (j->op.plan->test == SQL_TEST_NONE) {
+        sql_range_pair_all(&j->search, p);
+    } else if (j->probe->is_right) {
+        sql_range_pair_unmatched(&j->search, j->build_matches.matched, p);
+    } else {
+        sql_range_pair_some(&j->search, j->probe_matches.matched, p);
+    }
+    j->row = j->search.row;
+}
+
+static void find_pairs(struct join *j, struct sql_pairs *p)
+{
+    if (j->index != NULL) {
+        pair_in_range(j, p);
+    } else if (j->is_unique) {
         pair_with_unique(j, p);
     } else if (j->op.plan->test == SQL_TEST_NONE) {
         pair_with_chains(j, p);
@@ -519,7 +545,13 @@ static void find_matches(struct join *j, struct sql_pairs *p)
     } else {
         pair_tested_probe(j, p);
     }
-    sql_pairs_filter(p, j->probe, stored_side(j));
+    sql_pairs_filter_by(p, j->probe, stored_side(j),
+                        j->index != NULL ? j->search.conditions : j->op.plan->conditions);
+}
+
+static void find_matches(struct join *j, struct sql_pairs *p)
+{
+    find_pairs(j, p);
     for (size_t i = 0; j->probe_matches.matched != NULL && i < p->count; i++) {
         set_matched(&j->probe_matches, sql_pair_row(p, i));
     }
@@ -585,6 +617,7 @@ static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy
     j->key_count = own->key_count;
     j->heads = own->heads;
     j->chain = own->chain;
+    j->index = own->index;
     j->is_unique = own->is_unique;
 }
 
@@ -599,7 +632,9 @@ static void fork_test(struct sql_operator *op, struct sql_operator *copy)
     borrow_build_side(op, copy);
     size_t count = j->build->rows.count;
     j->build_matches = matches_new(&j->links, count);
-    if (!j->is_unique) {
+    if (j->index != NULL) {
+        j->index = sql_range_index_fork(&j->links, j->index);
+    } else if (!j->is_unique) {
         j->heads = copy_links(j, j->heads, j->key_count);
         j->chain = copy_links(j, j->chain, count);
     }

@@ -138,7 +138,7 @@ void sql_join_forget(struct sql_join_input *in)
     in->replayed = 0;
 }
 
-static const struct sql_vector *stored_batch(struct sql_join_input *in, size_t first)
+const struct sql_vector *sql_join_stored_batch(struct sql_join_input *in, size_t first)
 {
     sql_arena_reset(&in->evaluator.scratch);
     struct sql_vector *batch = sql_take(&in->evaluator.scratch, in->values.count * sizeof *batch);
@@ -170,7 +170,7 @@ void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy)
 bool sql_join_advance(struct sql_join_input *in)
 {
     if (in->replayed < in->rows.count) {
-        in->batch = stored_batch(in, in->replayed);
+        in->batch = sql_join_stored_batch(in, in->replayed);
         in->count = sql_batch_size(in->rows.count - in->replayed);
         in->replayed += in->count;
         return true;
@@ -190,8 +190,9 @@ void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, u
         sql_take(&in->join->scratch, sql_batch_size(in->rows.count) * sizeof *unused);
     for (size_t first = 0; first < in->rows.count && sql_continue(in->join->run->context);
          first += SQL_LIMIT_BATCH_ROWS) {
-        sql_key_table_find(table, stored_batch(in, first), sql_batch_size(in->rows.count - first),
-                           true, numbers != NULL ? numbers + first : unused);
+        sql_key_table_find(table, sql_join_stored_batch(in, first),
+                           sql_batch_size(in->rows.count - first), true,
+                           numbers != NULL ? numbers + first : unused);
     }
 }
 

@@ -51,12 +51,17 @@ static void emit_columns(const struct sql_pairs *p, const struct sql_join_input 
 void sql_pairs_filter(struct sql_pairs *p, const struct sql_join_input *streamed,
                       struct sql_stored_side stored)
 {
-    struct sql_operator *join = streamed->join;
-    if (join->plan->conditions.count == 0 || p->count == 0) {
+    sql_pairs_filter_by(p, streamed, stored, streamed->join->plan->conditions);
+}
+
+void sql_pairs_filter_by(struct sql_pairs *p, const struct sql_join_input *streamed,
+                         struct sql_stored_side stored, struct sql_list conditions)
+{
+    if (conditions.count == 0 || p->count == 0) {
         return;
     }
     emit_columns(p, streamed, stored, SQL_USED_IN_CONDITION);
-    struct sql_selection s = sql_eval_conditions(join, join->plan->conditions, p->count);
+    struct sql_selection s = sql_eval_conditions(streamed->join, conditions, p->count);
     if (s.count == p->count) {
         return;
     }

@@ -3,8 +3,10 @@
  * stored rows of the other input.
  *
  *   hash_join.c      any join; join_parts.c divides its inputs on disk if neither fits in memory
+ *   range_index.h    lets the hash join search by inequalities
  *   merge_join.c     sorted inputs, where a left row has at most one partner
- *   lateral_join.c   a right input that depends on the left row */
+ *   lateral_join.c   a right input that depends on the left row
+ *   batched_join.c   the same, with one run of the right input for many left rows */
 #ifndef TIDEMARK_SQL_EXECUTOR_JOIN_JOINS_H
 #define TIDEMARK_SQL_EXECUTOR_JOIN_JOINS_H
 
@@ -62,6 +64,8 @@ void sql_join_store_pulled(struct sql_join_input *in, size_t count);
 void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy);
 /* Moves to the next batch, which comes from the stored rows while there are any. False at the end. */
 bool sql_join_advance(struct sql_join_input *in);
+/* Returns the stored rows from 'first' on. It frees the current batch. */
+const struct sql_vector *sql_join_stored_batch(struct sql_join_input *in, size_t first);
 /* Frees the stored rows. */
 void sql_join_forget(struct sql_join_input *in);
 /* Reads and stores the input while it is small. If it ends, publishes its distinct keys to the
@@ -127,6 +131,9 @@ struct sql_stored_side {
 /* Keeps the pairs for which the conditions of the join hold. */
 void sql_pairs_filter(struct sql_pairs *p, const struct sql_join_input *streamed,
                       struct sql_stored_side stored);
+/* The same for only some of the join's conditions. */
+void sql_pairs_filter_by(struct sql_pairs *p, const struct sql_join_input *streamed,
+                         struct sql_stored_side stored, struct sql_list conditions);
 /* Outputs the pairs, and returns their number. */
 size_t sql_pairs_emit(const struct sql_pairs *p, const struct sql_join_input *streamed,
                       struct sql_stored_side stored);

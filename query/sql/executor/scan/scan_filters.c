@@ -217,6 +217,14 @@ static struct query_tag_filter tag_filter(struct sql_operator *op, const struct 
 bool sql_test_values(struct sql_operator *op, const struct sql_pushed *test, struct sql_array *out)
 {
     *out = (struct sql_array){0};
+    if (test->join != NULL && test->key >= test->join->values.count) {
+        const struct sql_array *extreme =
+            op->run->notices[test->join->id].extremes[test->key - test->join->values.count];
+        if (extreme != NULL) {
+            *out = *extreme;
+        }
+        return extreme != NULL;
+    }
     if (test->join != NULL) {
         const struct sql_rows *keys = op->run->notices[test->join->id].keys;
         if (keys != NULL) {

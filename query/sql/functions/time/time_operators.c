@@ -19,19 +19,61 @@ static int sign_of(const struct sql_call *call)
     return call->function->name[0] == '-' ? -1 : 1;
 }
 
-static bool shift_timestamp(struct sql_call *call)
+static bool shift_midnight(struct sql_call *call)
 {
-    const struct time_zone *zone =
-        call->result_type == SQL_TIMESTAMPTZ ? call->context->settings->zone : NULL;
     int64_t code = base_of(call).integer;
-    if (call->types[1 - call->function->variant] == SQL_DATE && sql_time_is_finite(code)) {
+    if (sql_time_is_finite(code)) {
         code = sql_time_make(call->context, (sql_wide)code * SQL_DAY);
     }
     struct sql_interval interval =
         call->types[call->function->variant] == SQL_TIME
             ? sql_interval_make(call->context, 0, 0, operand_of(call).integer)
             : *operand_of(call).interval;
-    call->result.integer = sql_time_add(call->context, zone, code, &interval, sign_of(call));
+    call->result.integer = sql_time_add(call->context, NULL, code, &interval, sign_of(call));
+    return !sql_failed(call->context);
+}
+
+/* Returns the nanoseconds of an interval that is equally long at all times. Returns INT64_MAX for
+ * other intervals, and for those that are too long. */
+static int64_t fixed_length(const struct time_zone *zone, const struct sql_interval *interval)
+{
+    sql_wide span = sql_interval_span(interval);
+    bool is_fixed =
+        interval->months == 0 && (interval->days == 0 || zone == NULL || time_zone_is_fixed(zone));
+    return is_fixed && span > -SQL_TIME_EXACT && span < SQL_TIME_EXACT ? (int64_t)span : INT64_MAX;
+}
+
+static bool is_exact_time(int64_t code)
+{
+    return code > -SQL_TIME_EXACT && code < SQL_TIME_EXACT;
+}
+
+static bool shift_timestamps(struct sql_call *call, const union sql_value *const *args,
+                             size_t count, union sql_value *results)
+{
+    const struct time_zone *zone =
+        call->result_type == SQL_TIMESTAMPTZ ? call->context->settings->zone : NULL;
+    const union sql_value *times = args[1 - call->function->variant];
+    const union sql_value *intervals = args[call->function->variant];
+    int sign = sign_of(call);
+    int64_t length = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || intervals[i].interval != intervals[i - 1].interval) {
+            length = fixed_length(zone, intervals[i].interval);
+        }
+        int64_t time = times[i].integer;
+        int64_t sum = 0;
+        if (length != INT64_MAX && is_exact_time(time) &&
+            !__builtin_add_overflow(time, sign * length, &sum) && is_exact_time(sum)) {
+            results[i].integer = sum;
+        } else if (i > 0 && time == times[i - 1].integer &&
+                   intervals[i].interval == intervals[i - 1].interval) {
+            results[i] = results[i - 1];
+        } else {
+            results[i].integer =
+                sql_time_add(call->context, zone, time, intervals[i].interval, sign);
+        }
+    }
     return !sql_failed(call->context);
 }
 
@@ -122,10 +164,10 @@ static bool scale_interval(struct sql_call *call)
         {"-", result, {base, operand}, implementation, .variant = 1}
 
 static const struct sql_function functions[] = {
-    SHIFT(SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ, SQL_INTERVAL, shift_timestamp),
-    SHIFT(SQL_TIMESTAMP, SQL_TIMESTAMP, SQL_INTERVAL, shift_timestamp),
-    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_INTERVAL, shift_timestamp),
-    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_TIME, shift_timestamp),
+    SHIFT(SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ, SQL_INTERVAL, .kernel = shift_timestamps),
+    SHIFT(SQL_TIMESTAMP, SQL_TIMESTAMP, SQL_INTERVAL, .kernel = shift_timestamps),
+    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_INTERVAL, shift_midnight),
+    SHIFT(SQL_TIMESTAMP, SQL_DATE, SQL_TIME, shift_midnight),
     SHIFT(SQL_DATE, SQL_DATE, SQL_INT4, shift_date),
     SHIFT(SQL_TIME, SQL_TIME, SQL_INTERVAL, shift_time),
     {"-", SQL_INTERVAL, {SQL_TIMESTAMPTZ, SQL_TIMESTAMPTZ}, .call = difference},

@@ -202,3 +202,20 @@ struct sql_lifted sql_lift(struct sql_program *p, const struct sql_expr *subquer
 {
     return lift(&(struct lifter){.program = p, .subquery = subquery, .changes = true}, plan);
 }
+
+bool sql_may_fail_outside_pairs(const struct sql_expr *subquery, const struct sql_plan *plan)
+{
+    bool may = false;
+    for (; !may && plan->left != NULL && plan->right == NULL; plan = plan->left) {
+        struct sql_plan alone = *plan;
+        alone.left = NULL;
+        may = plan->kind != SQL_PLAN_FILTER && sql_plan_may_fail(&alone, SQL_OVERFLOWS_INNER);
+        for (uint32_t i = 0; i < plan->conditions.count && !may; i++) {
+            const struct sql_expr *e = plan->conditions.items[i];
+            bool is_of_pair = (e->traits & SQL_HAS_COLUMN) != 0 && !sql_is_equality(e) &&
+                              sql_reads_outer_row(subquery, e);
+            may = !is_of_pair && sql_may_fail_with(e, SQL_OVERFLOWS_INNER);
+        }
+    }
+    return may || sql_plan_may_fail(plan, SQL_OVERFLOWS_INNER);
+}

@@ -27,6 +27,9 @@ bool sql_can_lift(struct sql_program *p, const struct sql_expr *subquery, struct
 /* Removes the correlated conditions from 'plan' and returns them. */
 struct sql_lifted sql_lift(struct sql_program *p, const struct sql_expr *subquery,
                            struct sql_plan *plan);
+/* Like sql_plan_may_fail(), but ignores the conditions that become the 'others' of sql_lift(). A
+ * join evaluates those only on pairs on which the subquery would, if it ran for every outer row. */
+bool sql_may_fail_outside_pairs(const struct sql_expr *subquery, const struct sql_plan *plan);
 
 bool sql_reads_outer_row(const struct sql_expr *subquery, const struct sql_expr *e);
 /* Returns 'e' with the subquery's correlation slots replaced by their outer expressions. Returns

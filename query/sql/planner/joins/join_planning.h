@@ -120,6 +120,7 @@ struct sql_outer_input {
     /* A plan for estimating how many rows the subqueries are evaluated for. */
     struct sql_plan *estimated;
     double rows_wanted; /* rows after which a LIMIT stops the input; may be infinite */
+    bool is_guarded; /* as the query is written, the current subquery may not run for every row */
 };
 
 /* Tries to replace the filter condition 'e' by a semi or anti join. Returns whether it did. */

@@ -139,7 +139,7 @@ double sql_outer_growth(const struct sql_plan *join, struct sql_partners_estimat
 static double join_rows(struct sql_program *p, struct sql_plan *join)
 {
     double left = sql_estimate_rows(p, join->join == SQL_JOIN_RIGHT ? join->right : join->left);
-    if (join->merge.asof != 0) {
+    if (join->merge.asof != 0 || join->shared != NULL) {
         return left;
     }
     struct sql_partners_estimate partners = sql_estimate_partners(p, join, left);
@@ -203,7 +203,8 @@ static double compute_rows(struct sql_program *p, struct sql_plan *plan)
         return sql_estimate_rows(p, plan->shared->plan);
     }
     if (plan->left == NULL) {
-        return plan->kind == SQL_PLAN_VALUES ? (double)plan->row_count : unknown_rows;
+        return plan->kind == SQL_PLAN_VALUES || plan->row_count > 0 ? (double)plan->row_count
+                                                                    : unknown_rows;
     }
     if (plan->right == NULL) {
         return rows_of_one_input(p, plan);

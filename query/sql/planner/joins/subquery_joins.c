@@ -6,12 +6,13 @@
  *   an aggregate                      a left join with its groups by the correlated keys
  *   ... LIMIT 1                       a left join with the first row of each key
  *   any other value                   the same with groups, whose size is checked when it is read
+ *   a value from a range of rows      a batched join (batched_subqueries.h)
  *
  * The plan then runs once for all keys, also for those that no outer row has. So nothing in it may
  * fail or be volatile. A subquery stays if an index makes it cheaper for the expected outer rows. */
 #include <math.h>
 
-#include "sql/planner/joins/correlations.h"
+#include "sql/planner/joins/batched_subqueries.h"
 #include "tsdb/catalog/series.h"
 
 /* Opening a plan and looking up one key costs about as much as scanning this many rows. */
@@ -90,24 +91,9 @@ static bool begin(struct sql_program *p, struct core *c, struct sql_outer_input 
 
 /* --- whether a join is cheaper --- */
 
-/* Returns the row count of the largest table in which one of 'keys' can be looked up by index, tag
- * or time, or 0 if there is none. */
-static double indexed_rows(struct sql_program *p, struct sql_list keys)
-{
-    double rows = 0;
-    for (uint32_t i = 0; i < keys.count; i++) {
-        const struct sql_expr *column = NULL;
-        const struct sql_plan *scan = sql_trace_column(p, keys.items[i], &column);
-        if (scan != NULL && sql_finds_rows_by(scan->scan.table, sql_info(p, column)->source)) {
-            rows = fmax(rows, sql_statistics_rows(p->statistics, scan->scan.table));
-        }
-    }
-    return rows;
-}
-
 static bool join_is_cheaper(struct sql_program *p, const struct core *c)
 {
-    double inner_rows = indexed_rows(p, c->lifted.inner_keys);
+    double inner_rows = sql_indexed_rows(p, c->lifted.inner_keys);
     if (inner_rows <= lookup_cost) {
         return true;
     }
@@ -127,6 +113,15 @@ static bool may_list_too_many(struct sql_program *p, const struct core *c,
     enum { LISTED_TAGS_MAX = 65536 };
     return series_set_ended(scan->table->series) != NULL && scan->rollup.view == NULL &&
            !scan->history.has_levels && sql_estimate_rows(p, c->plan) > (double)LISTED_TAGS_MAX;
+}
+
+static bool range_join_is_cheaper(struct sql_program *p, const struct core *c)
+{
+    struct sql_lookup lookup = {.plan = c->plan,
+                                .keys = c->lifted.inner_keys,
+                                .range =
+                                    sql_find_range(p, c->lifted.others, c->outer->plan->columns)};
+    return lookup.range != NULL && sql_join_beats_lookups(p, c->outer, lookup);
 }
 
 /* Whether an IN subquery is better evaluated as a list than joined. A list can select series,
@@ -183,7 +178,14 @@ static struct sql_plan *join_exists(struct sql_program *p, struct sql_outer_inpu
         return NULL;
     }
     peel_to_set(p, &c);
-    if (!can_lift(p, &c, c.plan) || c.lifted.inner_keys.count == 0 || !join_is_cheaper(p, &c)) {
+    bool cannot_fail = can_lift(p, &c, c.plan);
+    if (!cannot_fail &&
+        (outer->is_guarded || test == SQL_TEST_MARK || sql_may_fail_outside_pairs(e, c.plan) ||
+         !sql_can_lift(p, e, c.plan, &c.lifted))) {
+        return NULL;
+    }
+    bool joins_by_key = cannot_fail && c.lifted.inner_keys.count > 0 && join_is_cheaper(p, &c);
+    if (!joins_by_key && !range_join_is_cheaper(p, &c)) {
         return NULL;
     }
     c.lifted = sql_lift(p, e, c.plan);
@@ -241,8 +243,9 @@ static bool join_quantified(struct sql_program *p, struct sql_outer_input *outer
         return false;
     }
     bool has_key = c.lifted.inner_keys.count > 0 || (comparison == SQL_EQUAL && !is_anti);
-    if (!has_key ||
-        (c.subquery->args.count == 0 ? list_is_better(p, &c, left) : !join_is_cheaper(p, &c))) {
+    bool joins_by_key = has_key && (c.subquery->args.count == 0 ? !list_is_better(p, &c, left)
+                                                                : join_is_cheaper(p, &c));
+    if (!joins_by_key && !range_join_is_cheaper(p, &c)) {
         return false;
     }
     c.lifted = sql_lift(p, c.subquery, c.plan);
@@ -384,13 +387,18 @@ static bool is_plain_value(const struct core *c)
 static struct sql_expr *join_only_row(struct sql_program *p, struct core *c)
 {
     enum sql_type type = c->value->type;
-    if (!is_plain_value(c) || (type >= SQL_JSON && type != SQL_UUID) || !can_group(p, c, c->plan)) {
+    if (!is_plain_value(c) || (type >= SQL_JSON && type != SQL_UUID)) {
         return NULL;
     }
+    bool groups = can_group(p, c, c->plan);
     c->plan = sql_plan_new(p, SQL_PLAN_AGGREGATE, c->plan, NULL);
     struct sql_expr *count = add_aggregate(p, c->plan, "count", NULL);
     struct sql_expr *value = add_aggregate(p, c->plan, "min", c->value);
-    join_groups(p, c);
+    if (groups) {
+        join_groups(p, c);
+    } else if (!sql_batch_subquery(p, c->outer, c->subquery, c->plan)) {
+        return NULL;
+    }
     return sql_call_new(p, &only_row, type, sql_list_of(p, count, value));
 }
 
@@ -409,7 +417,7 @@ static struct sql_expr *join_first_row(struct sql_program *p, struct core *c)
         sql_plan_visit(sort, find_slots, &search);
     }
     if (search.is_found || sql_is_sorted(input) || !can_group(p, c, input) ||
-        indexed_rows(p, c->lifted.inner_keys) > 0) {
+        sql_indexed_rows(p, c->lifted.inner_keys) > 0) {
         return NULL;
     }
     c->lifted = sql_lift(p, c->subquery, input);
@@ -429,6 +437,14 @@ static struct sql_expr *join_first_row(struct sql_program *p, struct core *c)
     return value;
 }
 
+/* Returns 'value', an expression over the columns of 'plan', if a batched join now supplies them. */
+static struct sql_expr *join_batched(struct sql_program *p, const struct core *c,
+                                     struct sql_plan *plan, struct sql_expr *value)
+{
+    value = value->type == c->subquery->type ? sql_with_outer_row(p, c->subquery, value) : NULL;
+    return value != NULL && sql_batch_subquery(p, c->outer, c->subquery, plan) ? value : NULL;
+}
+
 struct sql_expr *sql_join_value(struct sql_program *p, struct sql_outer_input *outer,
                                 const struct sql_expr *e)
 {
@@ -442,7 +458,12 @@ struct sql_expr *sql_join_value(struct sql_program *p, struct sql_outer_input *o
         return NULL;
     }
     if (c.plan->kind == SQL_PLAN_AGGREGATE && c.plan->values.count + c.plan->sets.count == 0) {
-        return join_aggregates(p, &c);
+        struct sql_expr *value = join_aggregates(p, &c);
+        return value != NULL ? value : join_batched(p, &c, c.plan, c.value);
     }
-    return is_constant_limit(c.plan, 1, 1) ? join_first_row(p, &c) : join_only_row(p, &c);
+    if (!is_constant_limit(c.plan, 1, 1)) {
+        return join_only_row(p, &c);
+    }
+    struct sql_expr *value = join_first_row(p, &c);
+    return value != NULL ? value : join_batched(p, &c, e->subquery->plan, e->subquery->column);
 }

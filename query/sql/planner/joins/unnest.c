@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the subqueries in filters, projections and groupings, and offers them to subquery_joins.c.
+ * It offers lateral joins to batched_subqueries.c.
  * It works from the root down, so that an inner subquery is costed with the rows that it must
  * process after the outer subquery is unnested. */
 #include <math.h>
 
 #include "sql/core/sql_guard.h"
-#include "sql/planner/joins/join_planning.h"
+#include "sql/planner/joins/batched_subqueries.h"
 
 struct unnester {
     struct sql_program *program;
@@ -72,12 +73,15 @@ static void join_values(void *context, struct sql_expr **at)
     struct sql_expr *value = sql_join_value(u->program, &u->input, e);
     struct sql_list args = {0};
     bool is_same = true;
+    bool was_guarded = u->input.is_guarded;
     for (uint32_t i = 0; i < e->args.count && value == NULL; i++) {
         struct sql_expr *arg = e->args.items[i];
         join_values(u, &arg);
+        u->input.is_guarded |= e->kind != SQL_EXPR_CALL && e->kind != SQL_EXPR_COMPARE;
         is_same &= arg == e->args.items[i];
         sql_list_add(u->program->arena, &args, arg);
     }
+    u->input.is_guarded = was_guarded;
     if (value != NULL) {
         *at = value;
     } else if (!is_same) {
@@ -98,9 +102,27 @@ static struct sql_plan *filtered_input(struct sql_program *p, const struct sql_p
     return sql_plan_filter(p, filter->left, plain);
 }
 
+/* Whether a subquery's rows are chosen by a FILTER clause, or by a condition that may stay above
+ * the subquery's join. */
+static bool guards_subqueries(const struct sql_plan *plan)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < plan->conditions.count; i++) {
+        const struct sql_expr *e = plan->conditions.items[i];
+        count += (e->traits & SQL_HAS_SUBQUERY) != 0 || sql_may_fail(e) ? 1 : 0;
+    }
+    bool guards = count > 1;
+    for (uint32_t i = 0; i < plan->calls.count; i++) {
+        guards |= ((const struct sql_plan_call *)plan->calls.items[i])->filter != NULL;
+    }
+    return guards;
+}
+
 static void unnest_node(struct sql_program *p, struct sql_plan *plan, double rows_wanted)
 {
-    struct unnester u = {p, {plan->left, filtered_input(p, plan), rows_wanted}};
+    struct unnester u = {p,
+                         {plan->left, filtered_input(p, plan), rows_wanted,
+                          isfinite(rows_wanted) || guards_subqueries(plan)}};
     struct sql_list kept = {0};
     for (uint32_t i = 0; i < plan->conditions.count; i++) {
         if (!sql_join_condition(p, &u.input, plan->conditions.items[i])) {
@@ -194,6 +216,8 @@ static void search_plan(struct sql_program *p, struct sql_plan *plan, double row
     if (can_unnest(p, plan)) {
         unnest_node(p, plan, rows_wanted);
     }
+    sql_unnest_lateral(p, plan->left, plan->conditions, rows_wanted);
+    sql_unnest_lateral(p, plan->right, plan->conditions, HUGE_VAL);
     sql_plan_visit(plan, search_subqueries, p);
     search_plan(p, plan->kind == SQL_PLAN_WITH ? plan->shared->plan : NULL, HUGE_VAL);
     search_plan(p, plan->left, rows_wanted);
