@@ -77,7 +77,7 @@ def growth(before: str, after: str) -> str:
 
 
 def growing_buyers(channels: list[str], keys: str, amount: str) -> str:
-    """The buyers whose purchases grew most in the first channel."""
+    """Counts the buyers whose purchases grew most in the first channel."""
     branches = " UNION ALL ".join(
         f"SELECT {keys}, c.yr, sum({amount}) total, '{name}' channel"
         f" FROM buyers b, {name} s, calendar c WHERE b.id = s.buyer AND s.sold = c.id"
@@ -90,9 +90,10 @@ def growing_buyers(channels: list[str], keys: str, amount: str) -> str:
     conditions += [f"{name}0.total > 0" for name in channels]
     conditions += [f"{growth(f'{first}0', f'{first}1')} > {growth(f'{name}0', f'{name}1')}"
                    for name in channels[1:]]
-    return (f"WITH yearly AS ({branches}) SELECT {first}1.code, {first}1.given, {first}1.family"
+    return (f"WITH yearly AS ({branches}) SELECT count(*), min({first}1.code),"
+            f" min({first}1.given), min({first}1.family)"
             f" FROM {', '.join(f'yearly {alias}' for alias, _, _ in readers)}"
-            f" WHERE {' AND '.join(conditions)} ORDER BY 1 LIMIT 100")
+            f" WHERE {' AND '.join(conditions)}")
 
 
 def growing_districts() -> str:
