@@ -144,7 +144,7 @@ cluster_python_test(paged_keys sql/paged_keys.py)
 cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
 foreach(client psql tools routing psycopg asyncpg sqlalchemy jdbc dashboards manual
-        describe timescale exporter rails tool_statements)
+        describe timescale exporter rails tool_statements analysts)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
 foreach(client downsampling dump go keep migrations)
@@ -154,6 +154,7 @@ endforeach()
 # Generated SQL
 cluster_python_test(sql-comparison sql-comparison/compare.py LONG SKIP_TEXT
     CLASSES Corpus Joins Listed Random Ranges Reports Types Views)
+cluster_python_test(sql-sharded sql-comparison/sharded.py SKIP_CODE)
 cluster_python_test(sql-model sql-model/model.py BUSY LONG SKIP_CODE LABELS sanitized
     ARGS --seconds 45)
 cluster_python_test(sql-model-tier sql-model/model.py LONG SKIP_CODE

@@ -134,6 +134,13 @@ def insert_many(h, shape):
                   shape.name)]
 
 
+def assignments(h, columns, value):
+    """A subquery that sets a tag may read only tags, so it sets no column too."""
+    if len({column.role for column in columns}) == 1 and h.chance(0.25):
+        return f"({names(columns)}) = (SELECT {', '.join(map(value, columns))})"
+    return ", ".join(f"{column.name} = {value(column)}" for column in columns)
+
+
 def conflict_action(h, shape):
     """A statement that sets a tag may read only tags, in its condition and in the tag's value."""
     roles = (COLUMN, TAG) if h.chance(0.3) else (COLUMN,)
@@ -150,7 +157,7 @@ def conflict_action(h, shape):
             return constant(h, column)
         return new_value(h, column, readable, alike(column, shape, "excluded.", (COLUMN, PRIMARY)))
     where = not sets_tag and h.chance(0.3)
-    return (f"DO UPDATE SET {', '.join(f'{c.name} = {value(c)}' for c in chosen)}"
+    return (f"DO UPDATE SET {assignments(h, chosen, value)}"
             + (f" WHERE {Expressions(h, readable).condition()}" if where else ""))
 
 
@@ -209,7 +216,7 @@ def update(h, shape):
         visible = roles if column.role == TAG else (TIME, COLUMN, TAG, PRIMARY)
         return new_value(h, column, shape.readable(roles=visible),
                          alike(column, shape, roles=visible))
-    changes = ", ".join(f"{column.name} = {value(column)}" for column in chosen)
+    changes = assignments(h, chosen, value)
     where = f" WHERE {condition(h, shape, roles)}" if h.chance(0.85) else ""
     return [Write(f"UPDATE {shape.name} SET {changes}{where}", shape.name)]
 

@@ -281,3 +281,12 @@ CREATE OR REPLACE RULES f (GROUP g (ALERT a AS PROMQL 'up')) DRY RUN
 CREATE CONTINUOUS QUERY c PAUSED AS 'BEGIN SELECT mean(load) INTO loads FROM metrics GROUP BY time(1h), * END'; DROP CONTINUOUS QUERY IF EXISTS c
 CREATE OR REPLACE CONTINUOUS QUERY e PAUSED AS 'RESAMPLE FOR 2h BEGIN SELECT max(*) INTO tops FROM /^none/ GROUP BY time(1h) END'; DROP CONTINUOUS QUERY IF EXISTS e
 SHOW RULES; SHOW ALERTS; SHOW HEALTH ALERTS; SHOW RECEIVERS
+UPDATE metrics o SET (procs, load) = (SELECT max(status), avg(took) FROM logs WHERE host = o.host), busy = NULL WHERE fan > 1 RETURNING xmax
+UPDATE metrics SET (region, rack) = (SELECT upper(host), 4) WHERE host = 'a'
+INSERT INTO t (ts, k, v) SELECT ts, k, v FROM t ON CONFLICT (ts, k) DO UPDATE SET (v) = (SELECT t.v + excluded.v) RETURNING xmax = 0
+SELECT host, count(*) FROM metrics m TABLESAMPLE SYSTEM (50) JOIN logs TABLESAMPLE BERNOULLI (20.5) REPEATABLE (7) USING (host) GROUP BY 1
+SELECT to_json(n), (SELECT x::text) FROM metrics m LEFT JOIN LATERAL (SELECT took FROM logs WHERE host = m.host ORDER BY ts LIMIT 1) n ON true FULL JOIN (VALUES (1), (NULL)) x (a) ON a = fan
+SELECT host, json_agg(x) FROM (SELECT DISTINCT host, status FROM logs) x RIGHT JOIN metrics USING (host) GROUP BY 1 HAVING count(x.*) > 0
+SET fdw_compatibility = on; EXPLAIN SELECT ctid, load FROM metrics WHERE fan > 1 FOR UPDATE
+SET fdw_compatibility = on; CREATE TEMP TABLE addressed AS SELECT 1 AS n; UPDATE addressed SET n = 2 WHERE ctid = '(0,1024)'::tid; SELECT ctid, n FROM addressed WHERE ctid > '(0,1)' ORDER BY ctid; DROP TABLE addressed
+SELECT "position"(message, 'e') FROM logs

@@ -92,3 +92,6 @@ SELECT ts, count(*) OVER (ORDER BY ts RANGE '1 day' PRECEDING), count(*) OVER (O
 SELECT ts::date, ts::time, ts::timestamp, extract(timezone_hour FROM ts), to_char(ts, 'TZ'), ts AT TIME ZONE interval '-03:30' FROM metrics WHERE host = 'app-1'
 SELECT count(*) FROM metrics WHERE ts >= date '2025-03-30' AND ts < timestamp '2025-03-30 02:30' + interval '1 hour' AND ts::time BETWEEN '00:30' AND '04:00'
 SELECT count(*) FROM metrics WHERE ts > current_date - 100000 AND ts < localtimestamp + interval '100 years' AND ts <> 'yesterday' AND ts < 'infinity'
+SELECT s.ts, site, to_jsonb(n) FROM sites s LEFT JOIN LATERAL (SELECT rain FROM sites WHERE site = s.site AND ts > s.ts ORDER BY ts LIMIT 1) n ON true
+SELECT host, count(x.*), count(y) FROM (SELECT DISTINCT host, status FROM logs) x FULL JOIN (SELECT host, max(fan) FROM metrics GROUP BY 1) y USING (host) GROUP BY 1
+SELECT count(*) FROM metrics m TABLESAMPLE BERNOULLI (100) REPEATABLE (3) LEFT JOIN logs TABLESAMPLE SYSTEM (0) USING (host)

@@ -53,12 +53,14 @@ def random_rows(h, table, columns, count=None):
     return rows
 
 
-def returning(h, table):
+def returning(h, table, ending=""):
     if h.chance(0.6):
         return ""
     items = [f"{table.name}.{column.name}" for column in h.shuffled(table.columns)[:3]]
     if h.chance(0.3):
         items.append(Expressions(h, table.readable(f"{table.name}.")).make("int", 1) + " AS made")
+    if " DO UPDATE " in ending:
+        items.append("xmax = 0 AS inserted")
     return f" RETURNING {h.rng.choice([f'{table.name}.*', ', '.join(items)])}"
 
 
@@ -77,7 +79,7 @@ def spelled(h, value):
 def insert_rows(h, table, columns, rows, ending=""):
     listed = "" if columns == table.columns[:len(columns)] else f" ({names(columns)})"
     start = f"INSERT INTO {table.name}{listed}{overriding(h, columns)} VALUES "
-    ending += returning(h, table)
+    ending += returning(h, table, ending)
     if h.chance(0.7):
         return Statement(start + ", ".join(f"({', '.join(spelled(h, value) for value in row)})"
                                            for row in rows) + ending)
@@ -286,6 +288,9 @@ def update(h):
     chosen = h.shuffled([c for c in table.columns if c not in table.fixed()])[:h.rng.randint(1, 3)]
     values = ["DEFAULT" if h.chance(0.1) else new_value(h, table, column, table, f"{table.name}.")
               for column in chosen]
+    if chosen and "DEFAULT" not in values and h.chance(0.2):
+        where = f" WHERE {reads.condition(h, table, f'{table.name}.')}" * h.chance(0.3)
+        return updating(h, table, f"({names(chosen)}) = (SELECT {', '.join(values)}{where})")
     if len(chosen) > 1 and h.chance(0.1):
         return updating(h, table, f"({names(chosen)}) = ({', '.join(values)})")
     return updating(h, table, ", ".join(f"{c.name} = {v}" for c, v in zip(chosen, values)),

@@ -2,6 +2,7 @@
 /* Binds expressions, except predicates and calls. */
 #include <stdlib.h>
 
+#include "sql/binder/row_parts.h"
 #include "sql/binder/sql_notes.h"
 #include "sql/types/sql_numeric.h"
 
@@ -374,6 +375,7 @@ struct sql_expr *sql_bind_expression(struct sql_binder *b, struct sql_scope *sco
         [SQL_NODE_FIELD] = bind_field,
         [SQL_NODE_SUBQUERY] = bind_subquery,
         [SQL_NODE_EXISTS] = bind_subquery,
+        [SQL_NODE_ROW_PART] = sql_bind_row_part,
     };
     if (binders[node->kind] == NULL) {
         sql_fail_at(b->context, node->position, SQLSTATE_SYNTAX_ERROR,

@@ -5,7 +5,9 @@
 #include "sql/access/rights_table.h"
 #include "sql/access/sql_rights.h"
 #include "sql/binder/bind_buckets.h"
+#include "sql/binder/padded_rows.h"
 #include "sql/binder/sql_notes.h"
+#include "sql/binder/table_sample.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
 #include "tsdb/catalog/history.h"
@@ -83,9 +85,21 @@ static struct sql_result bind_sequence(struct sql_binder *b, const struct table 
     return sql_project(b, sql_one_row(b), values, labels);
 }
 
+static void refuse_sample(struct sql_binder *b, const struct sql_from *from)
+{
+    if (from->sample != NULL) {
+        sql_fail_at(b->context, from->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                    "TABLESAMPLE clause can only be applied to tables and materialized views");
+        sql_hint(b->context, "Use a condition such as random() < 0.01.");
+    }
+}
+
 static struct sql_result bind_view(struct sql_binder *b, const struct sql_from *from,
                                    const struct table *view)
 {
+    if (!table_is_rollup(view)) {
+        refuse_sample(b, from);
+    }
     /* pg_dump names a level of history, and reads no row of it (sql_bucket_tables.h). */
     if (table_is_history(view) && !from->is_target && sql_is_dump_session(b->context)) {
         return (struct sql_result){.plan = sql_one_row(b)};
@@ -100,6 +114,7 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     struct sql_result result = {0};
     struct sql_relation relation;
     if (!from->is_target && sql_bind_shared(b, scope, from->table, &result)) {
+        refuse_sample(b, from);
         return result;
     }
     if (!find_readable(b, from->table, &relation)) {
@@ -113,6 +128,7 @@ static struct sql_result bind_table(struct sql_binder *b, struct sql_scope *scop
     }
     const struct table *t = relation.stored;
     if (t != NULL && table_is_sequence(t)) {
+        refuse_sample(b, from);
         return bind_sequence(b, t);
     }
     struct sql_plan *plan =
@@ -334,13 +350,6 @@ static void check_table_names(struct sql_binder *b, struct sql_list left, struct
     }
 }
 
-static void mark_padded(struct sql_list names, bool padded)
-{
-    for (uint32_t i = 0; i < names.count; i++) {
-        ((struct sql_name *)names.items[i])->padded |= padded;
-    }
-}
-
 static struct sql_source bind_join(struct sql_binder *b, struct surroundings around,
                                    const struct sql_from *from)
 {
@@ -363,8 +372,12 @@ static struct sql_source bind_join(struct sql_binder *b, struct surroundings aro
                     "the join must be INNER or LEFT for a LATERAL reference");
     }
     check_table_names(b, left.names, right.names, from->position);
-    mark_padded(left.names, from->join >= SQL_JOIN_RIGHT);
-    mark_padded(right.names, from->join == SQL_JOIN_LEFT || from->join == SQL_JOIN_FULL);
+    if (from->join >= SQL_JOIN_RIGHT) {
+        sql_pad_names(b, &join->left, left.names);
+    }
+    if (from->join == SQL_JOIN_LEFT || from->join == SQL_JOIN_FULL) {
+        sql_pad_names(b, &join->right, right.names);
+    }
     struct sql_scope scope = {.parent = around.outer,
                               .names = bind_using(b, from, join, left.names, right.names)};
     sql_list_extend(b->arena, &scope.names, left.names);
@@ -387,6 +400,7 @@ static struct sql_source bind_join(struct sql_binder *b, struct surroundings aro
                                                : "a volatile function in its condition");
         sql_hint(b->context, "Use JOIN LATERAL with ORDER BY and LIMIT 1.");
     } else if (from->asof) {
+        sql_pass_markers(b, join);
         sql_bind_asof(b, join, from->position);
     }
     return (struct sql_source){join, scope.names};
@@ -466,10 +480,20 @@ static void add_joined_names(struct sql_binder *b, struct surroundings around,
         const struct sql_expr *value = n.value;
         n.value = sql_plan_define(b->program, supplied->plan, n.name, value->type);
         n.value->modifier = value->modifier;
+        n.padding = NULL;
         if (value->kind == SQL_EXPR_COLUMN) {
             sql_info(b->program, n.value)->fields = sql_info(b->program, value)->fields;
         }
         add_name(b, &supplied->names, n);
+    }
+}
+
+/* Adds the last column of the supplied rows. Any other column that is named xmax hides it. */
+static void add_xmax(struct sql_binder *b, const struct sql_from *from, struct sql_source *supplied)
+{
+    if (!sql_scope_has(&(struct sql_scope){.names = supplied->names}, "xmax")) {
+        add_system_name(b, from, supplied,
+                        sql_plan_define(b->program, supplied->plan, "xmax", SQL_INT8));
     }
 }
 
@@ -506,6 +530,12 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
     }
     if (from->kind == SQL_FROM_SUPPLIED && from->left != NULL) {
         add_joined_names(b, around, from->left, &source);
+    }
+    if (from->has_xmax) {
+        add_xmax(b, from, &source);
+    }
+    if (from->sample != NULL) {
+        source.plan = sql_bind_sample(b, around.outer, from->sample, source.plan);
     }
     if (from->kind == SQL_FROM_FUNCTION && source.names.count == 1 &&
         from->column_types.count == 0) {

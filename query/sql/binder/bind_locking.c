@@ -5,7 +5,7 @@
  * transaction locks those when the query has run. With SKIP LOCKED the query then runs again, and a
  * filter below the limit leaves out the rows that others hold. */
 #include "sql/access/sql_rights.h"
-#include "sql/binder/binder.h"
+#include "sql/binder/fdw_forms.h"
 #include "sql/planner/row_locking.h"
 #include "tsdb/catalog/table.h"
 
@@ -21,6 +21,9 @@ static const struct sql_plan *scan_of(const struct sql_plan *plan, const struct 
 {
     if (plan->kind == SQL_PLAN_SCAN) {
         return sql_expr_find(plan->defined, column) != SIZE_MAX ? plan : NULL;
+    }
+    if (plan->kind == SQL_PLAN_FILTER) { /* of TABLESAMPLE */
+        return scan_of(plan->left, column);
     }
     if (plan->kind != SQL_PLAN_JOIN) {
         return NULL;
@@ -102,6 +105,9 @@ struct sql_list sql_bind_lockings(struct sql_binder *b, const struct sql_select 
                                   struct sql_source source)
 {
     struct sql_list locked = {0};
+    if (sql_is_fdw_estimate(b)) {
+        return locked;
+    }
     for (uint32_t i = 0; i < select->lockings.count && !sql_failed(b->context); i++) {
         struct search s = {b, select->lockings.items[i], source, &locked, 0};
         if (select->from != NULL) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the columns that names refer to, and derives the names of result columns. */
 #include "base/suggestion.h"
+#include "sql/binder/fdw_forms.h"
+#include "sql/binder/padded_rows.h"
 #include "sql/binder/sql_notes.h"
 #include "sql/core/sql_guard.h"
 
@@ -174,6 +176,29 @@ static struct sql_list names_of_table(struct sql_binder *b, struct sql_scope *sc
     return names;
 }
 
+static struct sql_expr *time_of(const struct sql_binder *b, const struct sql_name *n)
+{
+    return n->value->kind == SQL_EXPR_COLUMN ? sql_info(b->program, n->value)->time : NULL;
+}
+
+/* Returns a value that is null exactly where an outer join has padded the row with these names, or
+ * NULL if there is none. The time of a stored table is such a value. */
+static struct sql_expr *find_presence(struct sql_binder *b, struct sql_scope *scope,
+                                      struct sql_list names)
+{
+    const struct sql_name *first = names.items[0];
+    struct sql_expr *time = time_of(b, first);
+    if (time != NULL && time == time_of(b, names.items[names.count - 1])) {
+        return time;
+    }
+    const struct sql_scope *owner = find_scope(scope, first->table, NULL);
+    if (first->padding == NULL || owner == NULL) {
+        return NULL;
+    }
+    struct sql_expr *marker = sql_padding_marker(b, first->padding);
+    return owner == scope ? marker : sql_capture(b, scope, owner, marker);
+}
+
 struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scope,
                                     const struct sql_node *node)
 {
@@ -205,16 +230,15 @@ struct sql_expr *sql_bind_whole_row(struct sql_binder *b, struct sql_scope *scop
     if (!first->padded) {
         return row;
     }
-    /* Only the time of a stored table tells a missing row from a row of nulls. */
-    struct sql_expr *time =
-        first->value->kind == SQL_EXPR_COLUMN ? sql_info(p, first->value)->time : NULL;
-    if (time == NULL) {
+    struct sql_expr *presence = find_presence(b, scope, names);
+    if (presence == NULL) {
         sql_fail_at(b->context, node->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "the whole row of a subquery in an outer join is not supported");
+                    "RETURNING does not support a whole row that an outer join may make null");
+        sql_hint(b->context, "Name its columns.");
         return row;
     }
     struct sql_list args =
-        sql_list_of(p, sql_expr_new(p, SQL_EXPR_IS_NULL, SQL_BOOL, sql_list_of(p, time, NULL)),
+        sql_list_of(p, sql_expr_new(p, SQL_EXPR_IS_NULL, SQL_BOOL, sql_list_of(p, presence, NULL)),
                     sql_bind_null(b, SQL_RECORD));
     sql_list_add(b->arena, &args, row);
     return sql_expr_new(p, SQL_EXPR_CASE, SQL_RECORD, args);
@@ -232,12 +256,17 @@ struct sql_expr *sql_bind_name(struct sql_binder *b, struct sql_scope *scope,
             struct sql_expr *reference = sql_take(b->arena, sizeof *reference);
             *reference = *name->value;
             reference->position = node->position;
-            return s == scope ? reference : sql_capture(b, scope, s, reference);
+            reference = s == scope ? reference : sql_capture(b, scope, s, reference);
+            return name->is_system && sql_names_tid(b, node) ? sql_relabel(b, reference, SQL_TID)
+                                                             : reference;
         }
         s = table != NULL && has_match(s, table, NULL) ? NULL : s->parent;
     } while (s != NULL);
     if (table == NULL && find_scope(scope, node->text, NULL) != NULL) {
         return sql_bind_whole_row(b, scope, node);
+    }
+    if (sql_names_tid(b, node)) {
+        return sql_bind_missing_tid(b, node);
     }
     fail_no_column(b, scope, table, node);
     return sql_bind_null(b, SQL_UNKNOWN);

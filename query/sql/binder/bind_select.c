@@ -8,6 +8,8 @@
  * before LIMIT if there is an ORDER BY. That is done only where it changes the result. */
 #include <stdlib.h>
 
+#include "sql/binder/padded_rows.h"
+#include "sql/binder/row_parts.h"
 #include "sql/binder/sql_notes.h"
 #include "sql/planner/push_down.h"
 
@@ -20,6 +22,7 @@ struct outputs {
     struct sql_list sets;   /* struct sql_plan_call: set-returning calls that are not yet planned */
     struct sql_list tests;  /* WHERE conditions that are evaluated after the sort */
     struct sql_list locked; /* struct sql_locked_table */
+    struct sql_list parts;  /* see row_parts.h */
 };
 
 static size_t find_target(struct sql_binder *b, const struct sql_node *node,
@@ -124,6 +127,11 @@ static void bind_targets(struct sql_binder *b, struct sql_scope *scope, struct s
         bool calls = sql_is_call_for_all_columns(t->value);
         if (t->value->kind == SQL_NODE_FIELD && t->value->selects_all_fields) {
             bind_record_targets(b, scope, t->value, o);
+            continue;
+        }
+        if (t->value->kind == SQL_NODE_ROW_PART) {
+            add_target(b, o, sql_bind_listed_part(b, scope, t->value, o->values.count, &o->parts),
+                       sql_column_label(t->value));
             continue;
         }
         if (t->value->kind != SQL_NODE_STAR && !calls) {
@@ -325,7 +333,7 @@ static struct sql_result finish(struct sql_binder *b, struct sql_scope *outer,
         r.plan = sql_plan_row_locks(b, r.plan, o->locked, r.columns);
     }
     r.columns.count = o->labels.count;
-    return r;
+    return sql_split_row_parts(b, r, o->parts);
 }
 
 static struct sql_plan *plan_filter(struct sql_binder *b, struct sql_plan *input,
@@ -359,6 +367,7 @@ static struct sql_plan *plan_grouping(struct sql_binder *b, struct sql_scope *sc
     struct sql_expr *having =
         clause != NULL ? sql_require(b, sql_bind_expression(b, scope, clause), SQL_BOOL, "HAVING")
                        : NULL;
+    sql_pass_markers(b, input);
     struct sql_grouping grouping = sql_bind_grouping(b, scope, input, o->values, o->labels);
     if (having != NULL) {
         sql_regroup(&grouping, &having);
@@ -451,6 +460,7 @@ struct sql_result sql_bind_plain(struct sql_binder *b, struct sql_scope *outer,
     if (is_grouped(&block, &o)) {
         plan = plan_grouping(b, &scope, &o, plan);
     }
+    sql_pass_markers(b, plan);
     sql_drop_untested_effects(b, &block, o.values);
     o.sets = block.sets;
     return finish(b, outer, select, &o, sql_plan_windows(b, plan, block.windows));

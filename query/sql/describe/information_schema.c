@@ -18,6 +18,12 @@ static const char *yes_or_no(bool yes)
     return yes ? "YES" : "NO";
 }
 
+/* A materialized view is listed as a view, like a continuous aggregate of TimescaleDB. */
+static bool is_view(const struct sql_class *k)
+{
+    return k->kind == 'v' || (k->kind == 'm' && !table_is_history(k->stored));
+}
+
 static bool is_writable(const struct sql_class *k)
 {
     return k->kind == 'r' && k->stored != NULL;
@@ -43,10 +49,10 @@ static void fill_tables(struct sql_row *r)
 {
     struct sql_class k;
     for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
-        if (k.kind == 'r' || k.kind == 'v') {
+        if (k.kind == 'r' || is_view(&k)) {
             set_table(r, &k);
             const char *type = sql_is_temporary_schema(k.schema) ? "LOCAL TEMPORARY" : "BASE TABLE";
-            sql_row_text(r, "table_type", k.kind == 'v' ? "VIEW" : type);
+            sql_row_text(r, "table_type", is_view(&k) ? "VIEW" : type);
             sql_row_text(r, "is_insertable_into", yes_or_no(is_writable(&k)));
             sql_row_add(r);
         }
@@ -57,7 +63,7 @@ static void fill_views(struct sql_row *r)
 {
     struct sql_class k;
     for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
-        if (k.kind == 'v') {
+        if (is_view(&k)) {
             set_table(r, &k);
             sql_row_text(r, "view_definition", sql_describe_view(r->arena, &k, false));
             sql_row_add(r);
@@ -86,7 +92,7 @@ static void add_usages(struct sql_row *r, bool of_columns)
     struct sql_class k;
     for (size_t position = 0; sql_class_next_defined(r->context, &position, &k);) {
         const struct declarations *d = &k.stored->declared;
-        for (size_t i = 0; k.kind == 'v' && i < d->dependency_count; i++) {
+        for (size_t i = 0; is_view(&k) && i < d->dependency_count; i++) {
             if ((d->dependencies[i].field != NULL) == of_columns) {
                 add_usage(r, &k, &d->dependencies[i]);
             }
@@ -183,7 +189,7 @@ static void fill_columns(struct sql_row *r)
     for (size_t position = 0; sql_class_next(r->context, &position, &k);) {
         size_t count = 0;
         const struct sql_attribute *attributes =
-            k.kind == 'r' || k.kind == 'v' ? sql_describe_attributes(&scratch, &k, &count) : NULL;
+            k.kind == 'r' || is_view(&k) ? sql_describe_attributes(&scratch, &k, &count) : NULL;
         for (size_t i = 0; i < count; i++) {
             add_column(r, &k, &attributes[i], (int64_t)i + 1);
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The clauses that DELETE, UPDATE and ON CONFLICT share, and the trees of the queries they run. */
 #include "sql/dml/row_changes.h"
+#include "sql/parser/grammar.h"
 
 struct sql_from *sql_parse_changed_table(struct sql_parser *p)
 {
@@ -23,22 +24,38 @@ static struct sql_node *parse_value(struct sql_parser *p)
                                     : sql_parse_expression(p);
 }
 
-/* Parses a multi-column assignment: (a, b) = (x, y). */
+/* Parses a source of 'count' values that starts with a query. It is a subquery, or a row whose
+ * first value is one. */
+static void parse_query_values(struct sql_parser *p, uint32_t count, struct sql_list *values)
+{
+    struct sql_node *source = sql_parse_parenthesized(p, true);
+    sql_list_extend(p->arena, values, source->args);
+    for (uint32_t i = 0; source->kind == SQL_NODE_SUBQUERY && i < count; i++) {
+        struct sql_node *node =
+            sql_node_new(p, SQL_NODE_ROW_PART, source->position, NULL, source, NULL);
+        node->part.index = i;
+        node->part.count = count;
+        sql_list_add(p->arena, values, node);
+    }
+}
+
+/* Parses a multi-column assignment: (a, b) = (x, y) or (a, b) = (SELECT ...). */
 static void parse_several(struct sql_parser *p, struct sql_assignments *out)
 {
-    sql_list_extend(p->arena, &out->names, sql_parse_names(p));
+    struct sql_list names = sql_parse_names(p);
+    sql_list_extend(p->arena, &out->names, names);
     sql_expect(p, "=");
     uint32_t position = p->token.position;
     if (sql_at_query(p)) {
-        sql_unsupported(p, "assigning several columns from one subquery");
-        sql_hint(p->arena->context, "Assign each column by itself.");
+        parse_query_values(p, names.count, &out->values);
+    } else {
+        (void)sql_accept(p, "row");
+        sql_expect(p, "(");
+        do {
+            sql_list_add(p->arena, &out->values, parse_value(p));
+        } while (sql_accept(p, ","));
+        sql_expect(p, ")");
     }
-    (void)sql_accept(p, "row");
-    sql_expect(p, "(");
-    do {
-        sql_list_add(p->arena, &out->values, parse_value(p));
-    } while (sql_accept(p, ","));
-    sql_expect(p, ")");
     if (out->values.count != out->names.count) {
         sql_fail_at(p->arena->context, position, SQLSTATE_SYNTAX_ERROR,
                     "number of columns does not match number of values");
@@ -160,7 +177,11 @@ void sql_check_single_values(struct sql_binding *b, struct sql_from *from, struc
     struct sql_arena *a = b->arena;
     struct sql_list tests = {0};
     for (uint32_t i = 0; i < values.count; i++) {
-        sql_list_add(a, &tests, sql_make_node(a, SQL_NODE_IS, "null", values.items[i], NULL));
+        struct sql_node *value = values.items[i];
+        /* The parts of a row share their subquery. */
+        if (value->kind != SQL_NODE_ROW_PART || value->part.index == 0) {
+            sql_list_add(a, &tests, sql_make_node(a, SQL_NODE_IS, "null", value, NULL));
+        }
     }
     struct sql_select *probe = sql_select_of(a, (struct sql_list){0});
     probe->from = from;

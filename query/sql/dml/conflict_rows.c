@@ -196,6 +196,19 @@ static bool shows_through(const struct sql_upsert *u)
            (clears && row_lookup_may_use_rule(view, u->table, DEDUP_MERGE));
 }
 
+/* Updates a row by a plain write. RETURNING gets that row by itself, so that xmax is right. */
+static bool overwrite_row(struct sql_upsert *u)
+{
+    struct sql_statement_run *s = u->execution->transaction->statement;
+    bool returns = sql_returns_rows(u->execution);
+    bool ok = !returns || sql_row_writer_finish(u->writer);
+    s->overwrites_rows = true;
+    ok = ok && sql_write_full_row(u->writer, &u->plan->all, u->updated) &&
+         (!returns || sql_row_writer_finish(u->writer));
+    s->overwrites_rows = false;
+    return ok;
+}
+
 static bool update_row(struct sql_upsert *u, struct row_key key, uint64_t row,
                        const struct found_row *found)
 {
@@ -207,8 +220,7 @@ static bool update_row(struct sql_upsert *u, struct row_key key, uint64_t row,
     bool writes = catalog_cluster_version(u->execution->context->catalog) < CLUSTER_VERSION_2 &&
                   !shows_through(u);
     return update_tags(u, key, row) &&
-           (writes ? sql_write_full_row(u->writer, &u->plan->all, u->updated)
-                   : sql_row_editor_put(u->editor, &u->stored, &u->updated));
+           (writes ? overwrite_row(u) : sql_row_editor_put(u->editor, &u->stored, &u->updated));
 }
 
 /* --- requests --- */

@@ -72,6 +72,14 @@ static bool applies_rules_early(const struct sql_row_editor *r)
     return r->collects && !r->may_skip;
 }
 
+static void apply_rules(struct sql_row_editor *r, struct bytes old_rows, struct bytes new_rows)
+{
+    struct sql_transaction *t = r->execution->transaction;
+    t->statement->overwrites_rows = r->edit.is_upsert && old_rows.size > 0;
+    (void)sql_row_rules_apply(t, r->execution->context, r->table, old_rows, new_rows);
+    t->statement->overwrites_rows = false;
+}
+
 /* --- steps --- */
 
 static void encode(struct sql_row_editor *r, struct request_builder **rows, struct buf *out)
@@ -122,8 +130,7 @@ void sql_editor_end_requests(struct sql_row_editor *r, struct requests *q)
     encode(r, &q->new, &new);
     if (row_count > 0 && !applies_rules_early(r) && q != &r->replaced && !sql_failed(x->context)) {
         x->transaction->statement->joined_rows = (const void *)q->numbers.data;
-        (void)sql_row_rules_apply(x->transaction, x->context, r->table, buf_bytes(&old),
-                                  buf_bytes(&new));
+        apply_rules(r, buf_bytes(&old), buf_bytes(&new));
     }
     if (new.size > 0 && q != &r->updated) {
         sql_list_add(&r->waiting, q == &r->copied ? &r->copies : &r->writes,
@@ -382,8 +389,7 @@ static bool end_sides(struct sql_row_editor *r)
         return !sql_failed(x->context);
     }
     if (applies_rules_early(r)) {
-        (void)sql_row_rules_apply(x->transaction, x->context, r->table, r->before.request,
-                                  r->after.request);
+        apply_rules(r, r->before.request, r->after.request);
     }
     if (r->collects) {
         weigh_collected(r);

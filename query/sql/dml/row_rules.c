@@ -29,24 +29,38 @@ struct sql_row_rules {
 
 typedef void result_taker(void *self, struct sql_batch result);
 
-/* Appends the joined tables' columns to 'rows', which start at number 'from' among the rows given
- * to the rules. */
-static void add_joined(struct sql_arena *a, const struct sql_statement_run *s, size_t from,
-                       size_t width, struct sql_batch *rows)
+/* The rows of one step, as the input of a query. */
+struct changed_rows {
+    const struct write_batch *batch;
+    int64_t xmax; /* for RETURNING */
+};
+
+/* Appends the other columns that RETURNING reads: those of the joined tables, then xmax. 'rows'
+ * start at number 'from' among the changed rows. */
+static void add_returned(struct sql_arena *a, const struct sql_statement_run *s,
+                         struct changed_rows changed, size_t from, struct sql_batch *rows)
 {
-    struct sql_vector *columns = sql_new(a, width + s->joined->width, sizeof *columns);
+    size_t width = table_field_count(changed.batch->table);
+    size_t joined_width = s->joined != NULL ? s->joined->width : 0;
+    struct sql_vector *columns = sql_new(a, width + joined_width + 1, sizeof *columns);
     memcpy(columns, rows->columns, width * sizeof *columns);
-    for (size_t i = 0; i < s->joined->width; i++) {
+    for (size_t i = 0; i < joined_width; i++) {
         columns[width + i] =
             sql_gather(a, sql_rows_vector(s->joined, i, 0), s->joined_rows + from, rows->row_count);
     }
+    union sql_value *xmax = sql_take(a, rows->row_count * sizeof *xmax);
+    for (size_t i = 0; i < rows->row_count; i++) {
+        xmax[i].integer = changed.xmax;
+    }
+    columns[width + joined_width].values = xmax;
     rows->columns = columns;
 }
 
 static void evaluate(struct sql_transaction *t, struct sql_context *c,
-                     const struct sql_query *query, const struct write_batch *w, result_taker *take,
+                     const struct sql_query *query, struct changed_rows changed, result_taker *take,
                      void *self)
 {
+    const struct write_batch *w = changed.batch;
     const struct sql_execution *x = t->statement->execution;
     const struct tsdb_view *view_before = c->view;
     struct sql_arena scratch = {.context = c};
@@ -54,8 +68,8 @@ static void evaluate(struct sql_transaction *t, struct sql_context *c,
         size_t left = w->row_count - from;
         struct sql_batch rows = sql_read_written(
             &scratch, w, from, left < SQL_LIMIT_BATCH_ROWS ? left : SQL_LIMIT_BATCH_ROWS);
-        if (query == t->statement->returning && t->statement->joined != NULL) {
-            add_joined(&scratch, t->statement, from, table_field_count(w->table), &rows);
+        if (query == t->statement->returning) {
+            add_returned(&scratch, t->statement, changed, from, &rows);
         }
         struct sql_cursor *cursor = sql_cursor_open(c, query, x->view, x->parameters);
         struct sql_batch result;
@@ -146,7 +160,7 @@ static bool check_rows(struct sql_transaction *t, struct sql_context *c,
         c->error = own->error;
     }
     if (rules->query != NULL) {
-        evaluate(t, c, rules->query, rows, take_violations,
+        evaluate(t, c, rules->query, (struct changed_rows){.batch = rows}, take_violations,
                  &(struct checking){c, rows->table, rules, violations, 0});
     }
     return !sql_failed(c);
@@ -184,6 +198,7 @@ const struct sql_query *sql_bind_returning(struct sql_binding *b, struct sql_lis
     select->targets = targets;
     select->from = sql_make_supplied(a, table, alias);
     select->from->left = join;
+    select->from->has_xmax = true;
     const struct sql_query *query = sql_binding_query(b, select, NULL, 0);
     if (query == NULL) {
         return NULL;
@@ -480,7 +495,10 @@ static void apply(struct key_pair *p, struct write_batch *new)
         sql_take_series_tags(t, p->context, new);
     }
     if (s->returning != NULL) {
-        evaluate(t, p->context, s->returning, rows, take_returned, s);
+        /* In PostgreSQL, xmax is 0 unless the row was deleted, or updated by ON CONFLICT. */
+        bool has_xmax = p->new == NULL || s->overwrites_rows;
+        evaluate(t, p->context, s->returning, (struct changed_rows){rows, has_xmax ? 1 : 0},
+                 take_returned, s);
     }
 }
 

@@ -70,7 +70,8 @@ static bool has_subquery(const struct sql_node *node)
     if (node == NULL || node->kind == SQL_NODE_NAME || node->kind == SQL_NODE_STAR) {
         return false;
     }
-    bool has = node->kind != SQL_NODE_CALL && node->kind != SQL_NODE_CAST && node->select != NULL;
+    bool has = node->kind == SQL_NODE_ROW_PART ||
+               (node->kind != SQL_NODE_CALL && node->kind != SQL_NODE_CAST && node->select != NULL);
     for (uint32_t i = 0; !has && i < node->args.count; i++) {
         has = has_subquery(node->args.items[i]);
     }

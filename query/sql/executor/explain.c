@@ -6,6 +6,7 @@
 #include "base/text/json_text.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/executor/executor.h"
+#include "sql/executor/explain_costs.h"
 #include "sql/planner/joins/range_bounds.h"
 #include "tsdb/query/query.h"
 
@@ -444,6 +445,9 @@ static void print_title(struct printer *p, const struct sql_plan *plan, int inde
         buf_printf(&p->line, " on %s", relation_of(plan));
     } else if (query_of(plan) != NULL) {
         buf_printf(&p->line, " %s", query_of(plan));
+    }
+    if (p->run->context->settings->serves_fdw && shows(p, SQL_EXPLAIN_NO_ESTIMATES)) {
+        sql_print_costs(plan, &p->line);
     }
     if (p->run->program->analyze) {
         print_counts(p, plan);

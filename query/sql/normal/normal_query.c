@@ -2,8 +2,10 @@
 /* The normal form of FROM, of the select list, and of the clauses that refer to that list. */
 #include <stdio.h>
 
+#include "proto/cluster_version.h"
 #include "sql/core/sql_guard.h"
 #include "sql/normal/normalizer.h"
+#include "tsdb/catalog/catalog.h"
 
 enum { NUMBER_SIZE = 12 }; /* bytes of a decimal number with a separator and the terminating zero */
 
@@ -103,12 +105,25 @@ static struct sql_node *condition_of_merged(struct sql_normalizer *n, const stru
     return all;
 }
 
+static void normal_sample(struct sql_normalizer *n, struct sql_node *sample)
+{
+    struct sql_context *c = n->parser.arena->context;
+    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
+        struct err e;
+        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "TABLESAMPLE in a view");
+        sql_fail_at(c, sample->position, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
+    }
+    sql_normal_nodes(n, sample->args);
+}
+
 static void normal_from(struct sql_normalizer *n, struct sql_from *from)
 {
     if (from->kind == SQL_FROM_SUBQUERY) {
         sql_normal_select(n, from->select, true);
     } else if (from->kind == SQL_FROM_FUNCTION) {
         sql_normal_nodes(n, from->function->args);
+    } else if (from->sample != NULL) {
+        normal_sample(n, from->sample);
     } else if (from->kind == SQL_FROM_JOIN) {
         normal_from(n, from->left);
         normal_from(n, from->right);

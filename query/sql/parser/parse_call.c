@@ -24,6 +24,19 @@ static void parse_extract(struct sql_parser *p, struct sql_node *node)
     add_expression(p, node);
 }
 
+/* Parses "part IN text", or "text, part", which postgres_fdw sends. */
+static void parse_position(struct sql_parser *p, struct sql_node *node)
+{
+    sql_node_add(p, node, sql_parse_operand(p, SQL_BINDS_OTHER));
+    if (sql_accept(p, ",")) {
+        add_expression(p, node);
+        return;
+    }
+    sql_expect(p, "in");
+    add_expression(p, node);
+    swap_arguments(node);
+}
+
 static void parse_trim(struct sql_parser *p, struct sql_node *node)
 {
     node->text = "btrim";
@@ -161,10 +174,7 @@ struct sql_node *sql_parse_call(struct sql_parser *p, const char *name, uint32_t
     } else if (strcmp(name, "trim") == 0) {
         parse_trim(p, node);
     } else if (strcmp(name, "position") == 0) {
-        sql_node_add(p, node, sql_parse_operand(p, SQL_BINDS_OTHER));
-        sql_expect(p, "in");
-        add_expression(p, node);
-        swap_arguments(node);
+        parse_position(p, node);
     } else {
         parse_arguments(p, node, &clauses);
     }

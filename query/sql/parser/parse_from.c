@@ -107,6 +107,19 @@ static bool at_asof_join(const struct sql_parser *p)
            sql_at(p, "asof right") || sql_at(p, "asof full");
 }
 
+/* Parses what follows TABLESAMPLE: method (percentage) [REPEATABLE (seed)]. */
+static struct sql_node *parse_sample(struct sql_parser *p)
+{
+    struct sql_node *sample = sql_node_new(p, SQL_NODE_CALL, p->token.position, NULL, NULL, NULL);
+    sample->text = sql_parse_name(p);
+    do {
+        sql_expect(p, "(");
+        sql_node_add(p, sample, sql_parse_expression(p));
+        sql_expect(p, ")");
+    } while (sample->args.count == 1 && sql_accept(p, "repeatable"));
+    return sample;
+}
+
 static struct sql_from *parse_item(struct sql_parser *p)
 {
     if (!sql_enter(p)) {
@@ -129,8 +142,9 @@ static struct sql_from *parse_item(struct sql_parser *p)
             from->column_aliases = sql_parse_names(p);
         }
     }
-    if (sql_at(p, "tablesample")) {
-        sql_unsupported(p, "TABLESAMPLE");
+    if (from->kind == SQL_FROM_TABLE && sql_accept(p, "tablesample")) {
+        from->sample = parse_sample(p);
+        sql_deepen(p, &from->depth, from->sample->depth);
     }
     sql_leave(p);
     return from;

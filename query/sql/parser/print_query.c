@@ -136,6 +136,17 @@ static void emit_alias(struct sql_printer p, const struct sql_from *from)
     sql_emit(p, ")");
 }
 
+static void emit_sample(struct sql_printer p, const struct sql_node *sample)
+{
+    sql_emit(p, " TABLESAMPLE ");
+    sql_emit_name(p, sample->text);
+    for (uint32_t i = 0; i < sample->args.count; i++) {
+        sql_emit(p, i == 0 ? " (" : " REPEATABLE (");
+        sql_emit_node(p, sample->args.items[i]);
+        sql_emit(p, ")");
+    }
+}
+
 static void emit_item(struct sql_printer p, const struct sql_from *from)
 {
     sql_emit(p, from->lateral ? "LATERAL " : "");
@@ -155,6 +166,9 @@ static void emit_item(struct sql_printer p, const struct sql_from *from)
         break;
     }
     emit_alias(p, from);
+    if (from->sample != NULL) {
+        emit_sample(deeper(p), from->sample);
+    }
 }
 
 static void emit_items(struct sql_printer p, const struct sql_from *from)

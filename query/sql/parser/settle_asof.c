@@ -82,7 +82,8 @@ static bool from_uses(const struct sql_from *from, struct parts parts)
         return parts.lateral && node_uses(from->function);
     }
     if (from->kind != SQL_FROM_JOIN) {
-        return (from->lateral ? parts.lateral : parts.others) && query_uses(from->select);
+        return (from->lateral ? parts.lateral : parts.others) &&
+               (query_uses(from->select) || node_uses(from->sample));
     }
     bool is_left = defines(from->left);
     return from_uses(from->left, parts) ||

@@ -463,7 +463,8 @@ void sql_optimize(struct sql_program *p)
         p->root = sql_push_order(p, p->root);
         sql_add_key_filters(p, p->root);
     }
-    if (p->explain && (p->analyze || (p->explain_flags & SQL_EXPLAIN_JSON) != 0)) {
+    if (p->explain && (p->analyze || (p->explain_flags & SQL_EXPLAIN_JSON) != 0 ||
+                       p->arena->context->settings->serves_fdw)) {
         sql_estimate_all(p, p->root);
     }
     struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};

@@ -97,6 +97,10 @@ static bool find_source(struct analysis *n)
         return advise(n, "Group by the tag that the join compares, and join the view when you read "
                          "it.");
     }
+    if (s->from != NULL && s->from->sample != NULL) {
+        rollup_refuse(n->context, s->from->sample->position, "it has TABLESAMPLE");
+        return advise(n, "Aggregate all rows, or use a plain view.");
+    }
     if (s->from != NULL && s->from->kind == SQL_FROM_TABLE &&
         sql_relation_find(n->context, s->from->table, &relation)) {
         n->source = relation.stored;

@@ -48,16 +48,19 @@ void sql_session_apply_variables(struct sql_session *s)
     bool times_differ = sql_session_follow_time_settings(s);
     bool push_down_off = !is_on(s, "push_down");
     bool rewrites_off = !is_on(s, "query_rewrites");
+    bool serves_fdw = is_on(s, "fdw_compatibility");
     struct sql_temporary_place place =
         sql_path_temporary_place(sql_variables_get(v, "search_path"));
     bool names_differ = memcmp(&place, &s->settings.temporary_place, sizeof place) != 0;
     s->settings.temporary_place = place;
     if (times_differ || names_differ || push_down_off != s->settings.push_down_off ||
-        rewrites_off != s->settings.rewrites_off || strcmp(database, s->database) != 0) {
+        rewrites_off != s->settings.rewrites_off || serves_fdw != s->settings.serves_fdw ||
+        strcmp(database, s->database) != 0) {
         s->epoch++;
     }
     s->settings.push_down_off = push_down_off;
     s->settings.rewrites_off = rewrites_off;
+    s->settings.serves_fdw = serves_fdw;
     (void)snprintf(s->database, sizeof s->database, "%s", database);
     sql_activity_set_names(s->activity, s->user, database,
                            sql_variables_get(v, "application_name"));
@@ -155,11 +158,11 @@ bool sql_session_check_setting(struct sql_session *s, struct sql_context *c, con
 }
 
 /* An empty search_path gets no warning, because pg_dump and its scripts set one and qualify every
- * name. */
+ * name. postgres_fdw does the same with the path pg_catalog. */
 void sql_session_warn_of_path(struct sql_session *s, const char *name, const char *value)
 {
     if (value != NULL && strcasecmp(name, "search_path") == 0 && !sql_path_is_empty(value) &&
-        !sql_path_has_public(value)) {
+        !sql_path_has_public(value) && !s->settings.serves_fdw) {
         sql_session_notice(s, "WARNING", SQLSTATE_WARNING,
                            "search_path (%.100s) lacks the schema public, but tables are still "
                            "created and found there, because there are no further schemas. To keep "

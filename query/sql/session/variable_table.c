@@ -252,6 +252,8 @@ static const struct sql_variable_definition definitions[] = {
     {"escape_string_warning", "on", read_bool, NULL, false, NO_EFFECT},
     {"extra_float_digits", "1", read_integer, NULL, false,
      "Floats always have the shortest exact form, whatever the value."},
+    {"fdw_compatibility", "off", read_bool, NULL, false,
+     "Whether ctid has the type tid and EXPLAIN prints costs, as postgres_fdw needs."},
     {"from_collapse_limit", "8", read_integer, NULL, false, NO_EFFECT},
     {"geqo", "on", read_bool, NULL, false, NO_EFFECT},
     {"idle_in_transaction_session_timeout", "10min", read_timeout, NULL, false,

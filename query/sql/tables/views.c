@@ -116,13 +116,15 @@ static void add_column(struct table_draft *d, struct sql_column column)
 {
     struct sql_context *c = d->x->context;
     struct stored_index index;
+    uint32_t version = sql_type_info(column.type) == sql_type_info(SQL_TID)
+                           ? CLUSTER_VERSION_5
+                           : sql_summary_version(column.type);
     if (sql_type_info(column.type)->category == 'P') {
         sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
                  column.name, sql_type_name(column.type));
-    } else if (catalog_cluster_version(c->catalog) < sql_summary_version(column.type)) {
+    } else if (catalog_cluster_version(c->catalog) < version) {
         struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, sql_summary_version(column.type),
-                                     "this type");
+        (void)cluster_version_refuse(&e, ERR_INVALID, version, "this type");
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s", column.name, e.text);
     } else if (find_column(d->table, column.name, &index)) {
         sql_fail(c, SQLSTATE_DUPLICATE_COLUMN, "column \"%s\" specified more than once",

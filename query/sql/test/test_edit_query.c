@@ -112,3 +112,34 @@ TEST(edit_query, tags_change_with_joins_returning_and_keys)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(edit_query, xmax_tells_inserted_rows_from_updated_ones)
+{
+    static const char *const cases[][2] = {
+        {"INSERT INTO u VALUES (1, 'x') RETURNING xmax", "0"},
+        {"INSERT INTO u VALUES (2, 'x'), (1, 'y') ON CONFLICT (n) DO UPDATE SET s = 'z' RETURNING "
+         "*, u.xmax = 0",
+         "2|x|t\n1|z|f"},
+        {"UPDATE t SET v = 7 FROM u WHERE v = n AND n = 1 RETURNING s, t.xmax", "z|0"},
+        {"DELETE FROM t WHERE v = 7 RETURNING xmax = 0", "f"},
+        {"DELETE FROM t USING (SELECT 3 AS xmax) o WHERE v = xmax RETURNING xmax", "3"},
+    };
+    kinds_expect(cases, SQL_COUNT(cases));
+}
+
+TEST(edit_query, xmax_is_right_in_a_replacing_table_at_each_cluster_version)
+{
+    for (uint32_t version = 1; version <= 5; version++) {
+        struct session_fixture f;
+        struct session_client *c = tables_fixture_open_at(&f, version);
+        PREPARE(c, "CREATE TABLE t (ts timestamptz NOT NULL, v int) TAGS (k int NOT NULL) PRIMARY "
+                   "TAGS (k)");
+        PREPARE(c, "INSERT INTO t VALUES (to_timestamp(2), 0, 1)");
+        EXPECT_RUN(
+            c,
+            "WITH x AS (INSERT INTO t SELECT to_timestamp(n), n, 1 FROM generate_series(1, 3) n ON "
+            "CONFLICT (ts, k) DO UPDATE SET v = 2 RETURNING v, xmax) TABLE x ORDER BY v",
+            "1|0\n2|1\n3|0");
+        session_fixture_close(&f);
+    }
+}

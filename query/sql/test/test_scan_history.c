@@ -46,6 +46,8 @@ TEST(scan_history, a_query_that_needs_rows_warns_and_gives_the_reason)
 {
     static const char *const cases[][2] = {
         {"SELECT * FROM r LIMIT 1", "needs single rows"},
+        {"SELECT count(*) FROM r TABLESAMPLE SYSTEM (50) WHERE ts > '-infinity'",
+         "needs single rows"},
         {"SELECT count(*) FROM r", "neither a time bucket nor"},
         {"SELECT k, max(ts) FROM r GROUP BY k", "neither a time bucket nor"},
         {"SELECT stddev(v)" ALL_TIME, "does not store stddev()"},

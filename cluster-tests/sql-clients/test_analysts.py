@@ -1,0 +1,69 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Statements in the shapes that DuckDB's postgres extension, Metabase and Grafana's builder send.
+
+The programs do not run.
+"""
+
+import fixture
+
+fixture.need_modules("psycopg")
+import psycopg  # noqa: E402
+
+RELATIONS = """
+CREATE TABLE plain AS TABLE readings;
+CREATE TABLE hyper (ts timestamptz NOT NULL, temp float8, host text) WITH (tsdb.hypertable);
+INSERT INTO hyper SELECT ts, temp, host FROM readings;
+CREATE MATERIALIZED VIEW hourly WITH (timescaledb.continuous) AS
+SELECT time_bucket('1 hour', ts) AS ts, host, max(temp) AS temp FROM readings GROUP BY 1, 2;
+CHECKPOINT; ANALYZE"""
+NAMES = {"readings", "plain", "hyper", "hourly"}
+DUCKDB_ATTACH = """
+SELECT version(), (SELECT count(*) FROM pg_settings WHERE name LIKE 'rds%');
+BEGIN TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;
+SELECT enumlabel FROM pg_enum JOIN pg_type t ON t.oid = enumtypid ORDER BY enumsortorder;
+SELECT attname FROM pg_type JOIN pg_attribute ON attrelid = typrelid WHERE typtype = 'c';
+SELECT n.oid, tablename, indexname FROM pg_indexes JOIN pg_namespace n ON nspname = schemaname"""
+DUCKDB_TABLES = """
+SELECT relname, relpages, attndims, attnotnull AS notnull, NULL kind, NULL fields
+FROM pg_class c JOIN pg_attribute ON attrelid = c.oid
+WHERE relnamespace = 'public'::regnamespace AND relkind IN ('r', 'v', 'm') AND attnum > 0
+UNION ALL
+SELECT relname, NULL, NULL, NULL, contype, conkey
+FROM pg_class c JOIN pg_constraint ON conrelid = c.oid WHERE contype IN ('p', 'u')"""
+
+
+class Analysts(fixture.ClientTest):
+    def setUp(self):
+        super().setUp()
+        self.query(RELATIONS)
+
+    def test_duckdb_scans_each_kind_of_table_after_a_checkpoint(self):
+        """DuckDB adds a range of ctids to the scan of a table that has pages."""
+        connection = self.enterContext(psycopg.connect(self.dsn, autocommit=True))
+        for text in DUCKDB_ATTACH.split(";"):
+            connection.execute(text)
+        pages = {row[0]: row[1] for row in connection.execute(DUCKDB_TABLES) if row[1] is not None}
+        self.assertEqual(pages, dict.fromkeys(NAMES, 0))
+        for name in NAMES:
+            with connection.cursor().copy(f"""
+COPY (SELECT "ts", "temp", "host"::VARCHAR, NULL FROM "public"."{name}"
+      WHERE "host" COLLATE "C" > 'a' AND ("temp" < '0' AND "ts" IS DISTINCT FROM NULL) LIMIT 5)
+TO STDOUT (FORMAT "binary");""") as copy:
+                copy.set_types(["timestamptz", "float8", "text", "text"])
+                self.assertEqual(list(copy.rows()), [(fixture.at(0), -4.0, "b", None)], name)
+
+    def test_metabase_samples_each_kind_of_table(self):
+        for name in NAMES:
+            self.assertEqual(self.query(";".join(
+                f'SELECT count(*) > 0 FROM "public"."{name}" TABLESAMPLE SYSTEM ({share})'
+                for share in (0, 100))), "f\nt", name)
+
+    def test_grafana_lists_a_continuous_aggregate(self):
+        self.assertEqual(self.query("""
+SELECT table_type, column_name, data_type FROM information_schema.tables
+JOIN information_schema.columns USING (table_name) JOIN information_schema.views USING (table_name)
+WHERE table_name = 'hourly' AND ordinal_position = 3"""), "VIEW|temp|double precision")
+
+
+if __name__ == "__main__":
+    fixture.main()
