@@ -28,8 +28,11 @@ QUERIES = {
     "like-distinct": "SELECT count(*) FROM events WHERE message LIKE '%retry 77%'",
     "rare-count": "SELECT count(*), sum(size) FROM logs WHERE level = 'fatal'",
     "rare-rows": "SELECT ts, host, message FROM events WHERE level = 'fatal'",
+    "rare-newest": "SELECT ts, host, message FROM logs WHERE level = 'fatal' "
+                   "ORDER BY ts DESC, host LIMIT 20",
     "rare-distinct": "SELECT count(*) FROM logs WHERE message = 'Cache miss for key 4711'",
     "product": "SELECT sum(volts * amperes) FROM meters",
+    "product-all-digits": "SELECT sum(gain * drift) FROM meters",
     "product-by-host": "SELECT host, sum(volts * pulses) / sum(pulses) FROM meters GROUP BY host",
     "max-rows": sliding("max(volts)", "ROWS 100 PRECEDING"),
     "min-range": sliding("min(volts)", "RANGE interval '1 hour' PRECEDING"),
@@ -45,7 +48,9 @@ def subject(scale: float) -> Subject:
     return Subject([
         Table("logs", LOG_COLUMNS, lines, tags=TAG),
         Table("events", f"{LOG_COLUMNS}, {TAG}", lines, time="ts"),
-        Table("meters", "ts timestamptz NOT NULL, volts float8, amperes float8, pulses int",
+        Table("meters", "ts timestamptz NOT NULL, volts float8, amperes float8, pulses int, "
+              "gain float8, drift float8",
               f"SELECT {TIME}, (22000 + hash(i) % 2000) / 100, hash(i + 1) % 16000 / 1000, "
-              f"hash(i + 2) % 500, {HOST} {numbers}", tags=TAG),
+              f"hash(i + 2) % 500, hash(i + 3) / 1e19, 20 + sin(i / 1e4), {HOST} {numbers}",
+              tags=TAG),
     ], QUERIES)

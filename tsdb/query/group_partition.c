@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/query/run_reader.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/rollup_reader.h"
 
@@ -68,7 +69,7 @@ struct group_partition *group_partition_new(const struct tsdb_view *v, const str
     s->choice = choice;
     s->reader = series_reader_new(v, r);
     s->rollup = r->rollup != NULL ? rollup_reader_new(v, r) : NULL;
-    s->may_take_blocks = true;
+    s->may_take_blocks = !r->shares_strings || !run_reader_compares_texts(r);
     s->counts_only = true;
     for (size_t i = 0; i < r->aggregate_count; i++) {
         s->may_take_blocks = s->may_take_blocks && may_take_blocks(r, &r->aggregates[i]);

@@ -15,6 +15,7 @@ enum {
     COLUMNS_MAX = 128,    /* limited because a cursor holds several cached stripes of each column */
     VALUE_SIZE = 4,       /* estimated bytes of one cached value */
     BLOCK_ROWS_MIN = 256, /* a smaller block is not worth its own stripe in the cache */
+    FEW_COLUMNS = 4,      /* a wider scan without filters is mostly an export, which runs once */
     /* If a step keeps at most this many rows, all their columns are prefetched together. */
     SPARSE_ROWS_MAX = 32,
     IDLE_STEPS = 15, /* steps for which a sieve is skipped after it let most rows pass */
@@ -44,6 +45,30 @@ static bool fits_in_cache(const struct tsdb_view *v, const struct scan_request *
     return row_count <= size / VALUE_SIZE / (r->read_count + 1);
 }
 
+bool run_reader_compares_texts(const struct scan_request *r)
+{
+    for (size_t i = 0; i < r->predicate_count; i++) {
+        const struct predicate *p = &r->predicates[i];
+        if (value_is_long(p->type) && p->comparison != COMPARISON_IS_NULL &&
+            p->comparison != COMPARISON_IS_NOT_NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether cached columns are faster than large blocks. The statistics of a block often answer an
+ * aggregate or a filter on numbers, but never a comparison of texts. */
+static bool beats_blocks(const struct scan_request *r)
+{
+    if (run_reader_compares_texts(r)) {
+        return true;
+    }
+    return r->aggregate_count == 0 && r->order == SCAN_BY_SERIES &&
+           (table_traits(r->table)->keeps_equal_times ||
+            (r->predicate_count == 0 && r->read_count <= FEW_COLUMNS));
+}
+
 /* Returns whether the request should use the column cache. Small blocks benefit from being read
  * together. Large blocks benefit only if they stay cached. */
 static bool is_served(const struct tsdb_view *v, const struct scan_request *r)
@@ -53,8 +78,7 @@ static bool is_served(const struct tsdb_view *v, const struct scan_request *r)
         return false;
     }
     return table_has_row_ids(r->table) ||
-           (table_traits(r->table)->keeps_equal_times && r->shares_strings &&
-            r->aggregate_count == 0 && r->order == SCAN_BY_SERIES && fits_in_cache(v, r));
+           (r->shares_strings && beats_blocks(r) && fits_in_cache(v, r));
 }
 
 struct run_reader *run_reader_open(const struct tsdb_view *v, const struct scan_request *request,

@@ -12,6 +12,9 @@
 
 struct run_reader;
 
+/* Whether a filter compares a text column with a value, which block statistics cannot decide. */
+bool run_reader_compares_texts(const struct scan_request *r);
+
 /* Returns NULL if the column cache does not suit this request. 'like' has the request's columns. */
 struct run_reader *run_reader_open(const struct tsdb_view *v, const struct scan_request *request,
                                    const struct rows *like);

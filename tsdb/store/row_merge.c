@@ -493,7 +493,9 @@ struct part_source *row_merge_whole_block(struct row_merge *m)
     if (b == NULL || b->table_id != 0) {
         return NULL;
     }
-    bool whole = b->time_first >= m->range.from && b->time_last <= m->range.until;
+    /* A run from the column cache may have taken the first rows of the block. */
+    bool whole = b->time_first >= m->range.from && b->time_first >= first->part.from &&
+                 b->time_last <= m->range.until;
     bool alone = b->time_last < next_bound && !hides_some(m, first->part.part, b);
     if (!whole || !alone) {
         return NULL;
@@ -527,7 +529,9 @@ static bool find_run(struct row_merge *m, struct source *s, int64_t *until)
     struct part_block run = s->part.block;
     run.time_last = c.has_limit && c.limit <= m->range.until ? c.limit - 1 : m->range.until;
     *until = hides_some(m, s->part.part, &run) ? s->part.block.time_last : run.time_last;
-    return !is_short_run(&s->part.block, s->begins, *until);
+    /* A short run that ends the range spares decoding a large block. */
+    return (m->stops_at_runs && *until == m->range.until) ||
+           !is_short_run(&s->part.block, s->begins, *until);
 }
 
 struct part_source *row_merge_next_run(struct row_merge *m, int64_t *until)

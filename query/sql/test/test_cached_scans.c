@@ -21,6 +21,8 @@ static const char *const queries[] = {
     "generate_series(1, 90, 7) n ON n = k",
     "SELECT sum(price), min(x) FROM t WHERE k > 100",
     "SELECT id FROM t WHERE k = 3 ORDER BY day DESC, id LIMIT 9",
+    "SELECT count(*), sum(id), max(x) FROM t WHERE note = 'n7'",
+    "SELECT id FROM t WHERE note = 'n7' ORDER BY day DESC, id LIMIT 30",
 };
 
 static void run_backward(void *threads, size_t count, void (*job)(void *argument, size_t index),
