@@ -56,6 +56,34 @@ static bool refine(struct search *s, struct sql_vector v, size_t count, struct s
     return true;
 }
 
+/* A faster search for one column of texts that lie in a small array, as those of a scan do. Their
+ * addresses then need no hash. Returns false for other values, and for too many groups. */
+static bool group_by_address(const union sql_value *values, size_t count, size_t count_max,
+                             struct sql_repeats *out)
+{
+    uint16_t groups[2 * SQL_REPEATS_FIRSTS_MAX] = {0}; /* 1 + a group number; 0: none */
+    const uint64_t size = sizeof *values->text;
+    const uint64_t origin = (uint64_t)values[0].integer - (SQL_REPEATS_FIRSTS_MAX * size);
+    size_t found = 0;
+    for (size_t row = 0; row < count; row++) {
+        uint64_t offset = (uint64_t)values[row].integer - origin;
+        if (offset % size != 0 || offset / size >= SQL_COUNT(groups)) {
+            return false;
+        }
+        uint16_t *group = &groups[offset / size];
+        if (*group == 0) {
+            if (found == count_max) {
+                return false;
+            }
+            out->firsts[found++] = (uint32_t)row;
+            *group = (uint16_t)found;
+        }
+        out->places[row] = *group - 1U;
+    }
+    out->count = found;
+    return true;
+}
+
 bool sql_find_repeats(const struct sql_vector *vectors, size_t width, size_t count,
                       struct sql_repeats *out)
 {
@@ -64,6 +92,10 @@ bool sql_find_repeats(const struct sql_vector *vectors, size_t width, size_t cou
     }
     struct search s;
     s.count_max = count / 2 < SQL_REPEATS_FIRSTS_MAX ? count / 2 : SQL_REPEATS_FIRSTS_MAX;
+    if (width == 1 && vectors->nulls == NULL &&
+        group_by_address(vectors->values, count, s.count_max, out)) {
+        return true;
+    }
     memset(out->places, 0, count * sizeof *out->places);
     bool found = true;
     for (size_t i = 0; i < width && found; i++) {

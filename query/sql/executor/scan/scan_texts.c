@@ -8,7 +8,7 @@
 
 enum {
     SHORT_SIZE_MAX = 64,
-    HANDLE_SLOTS = 256,
+    HANDLE_SLOT_BITS = 12,
     TEXT_SLOTS = 512,
     TEXTS_MAX = 200,
     SAMPLE_ROWS = 32, /* if nearly all of the first rows differ, no more are compared */
@@ -17,9 +17,9 @@ enum {
 
 struct known_texts {
     /* A cache by string handle. Within a block, equal texts mostly have the same handle. */
-    uint64_t handles[HANDLE_SLOTS];
-    uint8_t text_of_handle[HANDLE_SLOTS];
-    uint8_t slots[TEXT_SLOTS]; /* 1 + a position among the texts; 0: free */
+    uint8_t text_of_handle[1 << HANDLE_SLOT_BITS];
+    uint64_t handles[TEXTS_MAX]; /* the last handle of each text */
+    uint8_t slots[TEXT_SLOTS];   /* 1 + a position among the texts; 0: free */
     struct bytes *texts;
     size_t count;
 };
@@ -44,18 +44,20 @@ static size_t share_texts(struct sql_arena *a, struct bytes heap, const uint64_t
                           size_t count, union sql_value *values)
 {
     struct known_texts k = {.texts = sql_take(a, TEXTS_MAX * sizeof *k.texts)};
-    memset(k.handles, 0xff, sizeof k.handles);
+    k.handles[0] = UINT64_MAX;
     for (size_t row = 0; row < count; row++) {
-        size_t slot = string_handle_slot(handles[row]);
-        if (k.handles[slot] != handles[row]) {
+        size_t slot = handles[row] * 0x9e3779b97f4a7c15U >> (64 - HANDLE_SLOT_BITS);
+        size_t position = k.text_of_handle[slot];
+        if (k.handles[position] != handles[row]) {
             if (string_handle_size(handles[row]) > SHORT_SIZE_MAX || k.count == TEXTS_MAX ||
                 (k.count == SAMPLE_TEXTS_MAX && row < SAMPLE_ROWS)) {
                 return row;
             }
-            k.handles[slot] = handles[row];
-            k.text_of_handle[slot] = (uint8_t)find_text(&k, string_handle_text(heap, handles[row]));
+            position = find_text(&k, string_handle_text(heap, handles[row]));
+            k.handles[position] = handles[row];
+            k.text_of_handle[slot] = (uint8_t)position;
         }
-        values[row].text = &k.texts[k.text_of_handle[slot]];
+        values[row].text = &k.texts[position];
     }
     return count;
 }

@@ -5,7 +5,14 @@
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
 
-enum letter_case { LOWER, UPPER, INITIALS };
+enum letter_case { UPPER, INITIALS };
+
+static bool lower(struct sql_call *call)
+{
+    struct buf out = {0};
+    (void)sql_chars_lower(sql_text_arg(call, 0), &out);
+    return sql_return_buf(call, &out);
+}
 
 static bool change_case(struct sql_call *call)
 {
@@ -45,7 +52,7 @@ static bool character_of(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"lower", SQL_TEXT, {SQL_TEXT}, change_case, .variant = LOWER},
+    {"lower", SQL_TEXT, {SQL_TEXT}, .call = lower},
     {"upper", SQL_TEXT, {SQL_TEXT}, change_case, .variant = UPPER},
     {"initcap", SQL_TEXT, {SQL_TEXT}, change_case, .variant = INITIALS},
     {"ascii", SQL_INT4, {SQL_TEXT}, .call = code_point},

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* LIKE and ILIKE, and the conversion of SIMILAR TO patterns to regular expressions. */
+#include <endian.h>
+
 #include "sql/core/sql_guard.h"
 #include "sql/functions/sql_function.h"
 #include "sql/functions/text/sql_chars.h"
@@ -12,7 +14,6 @@ struct match {
     struct bytes text;
     struct bytes pattern;
     bool bytewise;
-    bool any_case;
     size_t text_at;
     size_t pattern_at;
 };
@@ -30,18 +31,14 @@ static bool match_item(struct sql_call *call, struct match *m)
         return sql_fail(call->context, SQLSTATE_INVALID_ESCAPE_SEQUENCE,
                         "LIKE pattern must not end with escape character");
     }
-    if (!m->any_case) {
-        return m->text.data[m->text_at++] == m->pattern.data[m->pattern_at++];
-    }
-    return sql_char_lower(sql_char_next(m->text, &m->text_at)) ==
-           sql_char_lower(sql_char_next(m->pattern, &m->pattern_at));
+    return m->text.data[m->text_at++] == m->pattern.data[m->pattern_at++];
 }
 
 /* The first place at or after 'at' where the rest of the pattern can start. */
 static size_t next_candidate(const struct match *m, size_t at)
 {
     uint8_t c = m->pattern.data[m->pattern_at];
-    if (m->any_case || c == '_' || c == '\\' || c == '%' || at == m->text.size) {
+    if (c == '_' || c == '\\' || c == '%' || at == m->text.size) {
         return at;
     }
     const uint8_t *found = memchr(m->text.data + at, c, m->text.size - at);
@@ -77,21 +74,11 @@ static bool matches(struct sql_call *call, struct match m)
     return m.pattern_at == m.pattern.size;
 }
 
-static bool like(struct sql_call *call)
-{
-    int variant = call->function->variant;
-    bool found = matches(call, (struct match){.text = sql_text_arg(call, 0),
-                                              .pattern = sql_text_arg(call, 1),
-                                              .bytewise = call->types[0] == SQL_BYTEA,
-                                              .any_case = (variant & ANY_CASE) != 0});
-    return sql_return_integer(call, found != ((variant & NEGATED) != 0));
-}
-
 /* --- batch matching of a pattern whose only special character is % --- */
 
 enum { PLAIN_PATTERN_SIZE_MAX = 64 };
 
-typedef uint8_t sixteen_bytes __attribute__((vector_size(16)));
+typedef uint8_t eight_bytes __attribute__((vector_size(8)));
 
 /* The literal pieces before, between and after the % signs. They can be searched bytewise, because
  * UTF-8 matches only at character boundaries. */
@@ -117,7 +104,7 @@ static bool split_pattern(struct bytes pattern, struct plain_pattern *out)
     return out->count > 1;
 }
 
-static bool has_part_at(struct bytes text, size_t at, struct bytes part)
+static inline bool has_part_at(struct bytes text, size_t at, struct bytes part)
 {
     size_t i = 0;
     while (i < part.size && text.data[at + i] == part.data[i]) {
@@ -126,32 +113,34 @@ static bool has_part_at(struct bytes text, size_t at, struct bytes part)
     return i == part.size;
 }
 
-/* SIMD prefilter: whether the first and the last byte of 'part' both match at any of 16 consecutive
- * start positions. */
-static bool may_start_within(const uint8_t *places, struct bytes part)
+/* SIMD prefilter for 8 consecutive start positions. Bit 8 * i of the result tells whether the first
+ * and the last byte of 'part' both match at position i. */
+static uint64_t find_candidates(const uint8_t *places, struct bytes part)
 {
-    sixteen_bytes firsts;
-    sixteen_bytes lasts;
-    uint64_t hits[2];
+    eight_bytes firsts;
+    eight_bytes lasts;
     memcpy(&firsts, places, sizeof firsts);
     memcpy(&lasts, places + part.size - 1, sizeof lasts);
-    firsts = (sixteen_bytes)((firsts == part.data[0]) & (lasts == part.data[part.size - 1]));
-    memcpy(hits, &firsts, sizeof hits);
-    return (hits[0] | hits[1]) != 0;
+    return le64toh((uint64_t)((firsts == part.data[0]) & (lasts == part.data[part.size - 1]) & 1));
 }
 
 /* Finds the next occurrence of the non-empty 'part' from *at on, and moves *at past it. */
 static bool find_part(struct bytes text, size_t *at, struct bytes part)
 {
-    enum { STEP = sizeof(sixteen_bytes) };
+    enum { STEP = sizeof(eight_bytes) };
     size_t end = text.size >= part.size ? text.size - part.size + 1 : 0;
-    for (size_t first = *at; first < end; first += STEP) {
-        size_t stop = end - first < STEP ? end : first + STEP;
-        if (stop >= STEP && !may_start_within(text.data + stop - STEP, part)) {
-            continue;
+    for (size_t i = *at; end < STEP && i < end; i++) {
+        if (has_part_at(text, i, part)) {
+            *at = i + part.size;
+            return true;
         }
-        sql_charge(STEP * part.size);
-        for (size_t i = first; i < stop; i++) {
+    }
+    for (size_t first = *at; end >= STEP && first < end; first += STEP) {
+        size_t loaded = first + STEP <= end ? first : end - STEP;
+        uint64_t hits = find_candidates(text.data + loaded, part) >> (8 * (first - loaded));
+        for (; hits != 0; hits &= hits - 1) {
+            size_t i = first + ((size_t)__builtin_ctzll(hits) / 8);
+            sql_charge(part.size);
             if (has_part_at(text, i, part)) {
                 *at = i + part.size;
                 return true;
@@ -179,13 +168,18 @@ static bool matches_plainly(struct bytes text, const struct plain_pattern *p)
     return true;
 }
 
+/* ILIKE is LIKE on the text and the pattern in lower case. */
 static bool like_rows(struct sql_call *call, const union sql_value *const *args, size_t count,
                       union sql_value *results)
 {
     bool is_negated = (call->function->variant & NEGATED) != 0;
+    bool any_case = (call->function->variant & ANY_CASE) != 0;
+    struct buf lower_pattern = {0};
+    struct buf lower_text = {0};
     struct plain_pattern plain;
     for (size_t row = 0; row < count && !sql_failed(call->context);) {
         struct match m = {.pattern = *args[1][row].text, .bytewise = call->types[0] == SQL_BYTEA};
+        m.pattern = any_case ? sql_chars_lower(m.pattern, &lower_pattern) : m.pattern;
         bool is_plain = split_pattern(m.pattern, &plain);
         size_t first = row;
         for (size_t end = sql_run_end(args[1], row, count); row < end; row++) {
@@ -193,12 +187,15 @@ static bool like_rows(struct sql_call *call, const union sql_value *const *args,
                 results[row] = results[row - 1];
                 continue;
             }
-            m.text = *args[0][row].text;
+            m.text =
+                any_case ? sql_chars_lower(*args[0][row].text, &lower_text) : *args[0][row].text;
             sql_charge(SQL_WORK_STEP + m.text.size + m.pattern.size);
             results[row].integer =
                 (is_plain ? matches_plainly(m.text, &plain) : matches(call, m)) != is_negated;
         }
     }
+    buf_deinit(&lower_pattern);
+    buf_deinit(&lower_text);
     return !sql_failed(call->context);
 }
 
@@ -309,20 +306,20 @@ static bool similar_to_escape(struct sql_call *call)
 }
 
 static const struct sql_function functions[] = {
-    {"~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .kernel = like_rows},
-    {"!~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = NEGATED, .kernel = like_rows},
-    {"~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = ANY_CASE},
-    {"!~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, like, .variant = NEGATED | ANY_CASE},
+    {"~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, .kernel = like_rows},
+    {"!~~", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, .variant = NEGATED, .kernel = like_rows},
+    {"~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, .variant = ANY_CASE, .kernel = like_rows},
+    {"!~~*", SQL_BOOL, {SQL_TEXT, SQL_TEXT}, .variant = NEGATED | ANY_CASE, .kernel = like_rows},
     {"~~",
      SQL_BOOL,
      {SQL_BPCHAR, SQL_TEXT},
-     like,
+
      .kernel = like_rows}, /* for char(n), LIKE also matches the trailing blanks */
-    {"!~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED, .kernel = like_rows},
-    {"~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = ANY_CASE},
-    {"!~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, like, .variant = NEGATED | ANY_CASE},
-    {"~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, like, .kernel = like_rows},
-    {"!~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, like, .variant = NEGATED, .kernel = like_rows},
+    {"!~~", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .variant = NEGATED, .kernel = like_rows},
+    {"~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .variant = ANY_CASE, .kernel = like_rows},
+    {"!~~*", SQL_BOOL, {SQL_BPCHAR, SQL_TEXT}, .variant = NEGATED | ANY_CASE, .kernel = like_rows},
+    {"~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, .kernel = like_rows},
+    {"!~~", SQL_BOOL, {SQL_BYTEA, SQL_BYTEA}, .variant = NEGATED, .kernel = like_rows},
     {"like_escape", SQL_TEXT, {SQL_TEXT, SQL_TEXT}, .call = like_escape},
     {"like_escape", SQL_BYTEA, {SQL_BYTEA, SQL_BYTEA}, .call = like_escape},
     {"similar_to_escape", SQL_TEXT, {SQL_TEXT}, .call = similar_to_escape},

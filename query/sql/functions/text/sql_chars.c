@@ -56,6 +56,50 @@ int32_t sql_char_lower(int32_t character)
     return utf8proc_tolower(character);
 }
 
+/* Copies the text with its ASCII letters in lower case. Returns whether all of it is ASCII. */
+static bool lower_ascii(struct bytes text, uint8_t *out)
+{
+    typedef uint8_t lanes __attribute__((vector_size(sizeof(uint64_t))));
+    uint64_t seen = 0;
+    for (size_t i = 0; text.size < sizeof(lanes) && i < text.size; i++) {
+        seen |= text.data[i];
+        out[i] = (uint8_t)ascii_lower(text.data[i]);
+    }
+    for (size_t i = 0; text.size >= sizeof(lanes) && i < text.size; i += sizeof(lanes)) {
+        size_t at = i + sizeof(lanes) <= text.size ? i : text.size - sizeof(lanes);
+        lanes v;
+        memcpy(&v, text.data + at, sizeof v);
+        seen |= (uint64_t)v;
+        v |= (lanes)((v >= 'A') & (v <= 'Z')) & ('a' - 'A');
+        memcpy(out + at, &v, sizeof v);
+    }
+    return (seen & UINT64_C(0x8080808080808080)) == 0;
+}
+
+struct bytes sql_chars_lower(struct bytes text, struct buf *out)
+{
+    buf_reset(out);
+    if (text.size == 0) {
+        return text;
+    }
+    if (lower_ascii(text, buf_extend(out, text.size))) {
+        return buf_bytes(out);
+    }
+    buf_reset(out); /* other characters may change their size */
+    for (size_t at = 0; at < text.size;) {
+        size_t first = at;
+        while (at < text.size && text.data[at] < 0x80) {
+            at++;
+        }
+        if (at > first) {
+            (void)lower_ascii(sql_part(text, first, at), buf_extend(out, at - first));
+        } else {
+            sql_char_put(out, sql_char_lower(sql_char_next(text, &at)));
+        }
+    }
+    return buf_bytes(out);
+}
+
 int32_t sql_char_upper(int32_t character)
 {
     if (character < 0x80) {

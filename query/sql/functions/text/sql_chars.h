@@ -32,6 +32,8 @@ int32_t sql_char_next(struct bytes text, size_t *at);
 void sql_char_put(struct buf *out, int32_t character);
 
 int32_t sql_char_lower(int32_t character);
+/* Replaces the content of 'out' by the text in lower case, and returns it. */
+struct bytes sql_chars_lower(struct bytes text, struct buf *out);
 int32_t sql_char_upper(int32_t character);
 bool sql_char_is_alphanumeric(int32_t character);
 
