@@ -102,10 +102,10 @@ def sort_of(size_mib):
             f"AS t FROM generate_series(1, {size_mib * 256}) n ORDER BY t")
 
 
-def window_of(size_mib):
+def mode_of(size_mib):
     """A statement that cannot spill."""
-    return ("SELECT count(m) FROM (SELECT lag(t) OVER () AS m FROM (SELECT n || repeat('x', 4090) "
-            f"AS t FROM generate_series(1, {size_mib * 256}) n) a) b")
+    return ("SELECT length(mode() WITHIN GROUP (ORDER BY rpad(n::text, 8) || repeat('x', 4087))) "
+            f"FROM generate_series(1, {size_mib * 256}) n")
 
 
 @unittest.skipIf(SANITIZED, "the sanitizers multiply the resident memory")
@@ -140,7 +140,7 @@ class Flood(unittest.TestCase):
             "insert": (self.sql, "INSERT INTO d.notes SELECT 1, n || repeat('z', 4000) "
                                  "FROM generate_series(1, 2000) n"),
             "sort": (self.sql, sort_of(60)),
-            "window": (self.sql, window_of(40)),
+            "mode": (self.sql, mode_of(40)),
             "grpc write": (self.client, bench),
             "grpc scan": (self.client, "scan d.lines --order -time"),
         }
@@ -199,12 +199,12 @@ class Sizes(unittest.TestCase):
         def as_ann(text):
             return str(node.http_sql(text, login=("ann", "another passphrase")))
 
-        self.assertIn("one statement may use 8 MiB", as_ann(window_of(16)))
+        self.assertIn("one statement may use 8 MiB", as_ann(mode_of(16)))
         self.assertIn("42501", as_ann("SET max_statement_memory = '1GB'"))
         self.assertIn("42501", as_ann("ALTER USER ann SET max_statement_memory = '1GB'"))
         node.psql("ALTER USER ann SET max_statement_memory = '1GB'")
-        self.assertIn("4095", as_ann(window_of(16)))
-        self.assertEqual(node.psql(f"SET max_statement_memory = '1GB'; {window_of(16)}"), "4095")
+        self.assertIn("4095", as_ann(mode_of(16)))
+        self.assertEqual(node.psql(f"SET max_statement_memory = '1GB'; {mode_of(16)}"), "4095")
         for value in ("1kB", "33GB"):
             with self.assertRaisesRegex(Failure, "22023"):
                 node.psql(f"SET max_statement_memory = '{value}'")

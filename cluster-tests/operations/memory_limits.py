@@ -173,7 +173,7 @@ class Limits(unittest.TestCase):
 
         def compete(own):
             try:
-                own.execute("SELECT max(repeat(n::text, 999)) OVER () "
+                own.execute("SELECT mode() WITHIN GROUP (ORDER BY repeat(n::text, 999)) "
                             "FROM generate_series(1, 999999) n")
             except psycopg.Error as error:
                 failures.append(error.sqlstate)

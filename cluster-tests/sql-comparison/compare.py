@@ -6,6 +6,7 @@ compare.py PROGRAMS Joins    generated joins and subqueries, with the rewrites o
 compare.py PROGRAMS Reports  generated WITH queries, star joins and grouping sets, likewise
 compare.py PROGRAMS Ranges   generated joins and subqueries on ranges
 compare.py PROGRAMS Listed   the statements in statements/
+compare.py PROGRAMS Scans    generated window frames, text filters and products
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
 compare.py PROGRAMS Types    a table for each declared type of stored_types.py
 compare.py PROGRAMS Corpus   corpus.sql on three nodes; also ../shared/sql-corpus, if it exists
@@ -41,6 +42,7 @@ import modes  # noqa: E402
 import postgres  # noqa: E402
 import range_joins  # noqa: E402
 import reports  # noqa: E402
+import scans  # noqa: E402
 import stored_types  # noqa: E402
 from expressions import ZONES  # noqa: E402
 from queries import Generator  # noqa: E402
@@ -265,6 +267,21 @@ class Listed(Comparison):
                         self.differences.append(f"{place}: PostgreSQL: {expected.error}")
         self.assertGreater(self.outcomes.total(), 0)
         self.check_differences()
+
+
+class Scans(Comparison):
+    def test_generated_frames_and_filters_have_the_same_answers(self):
+        for seed in seeds_of("Scans", 300, 20000):
+            self.enter_mode(modes.mode_of(seed, MODE))
+            generator = scans.Generator(random.Random(seed), scans.SIZES[seed % len(scans.SIZES)])
+            for own, other in generator.definitions():
+                self.own.execute(own)
+                self.other.execute(other)
+            for _ in range(STATEMENTS_PER_SEED):
+                self.compare(f"seed {seed}", generator.query(), False)
+        self.check_differences()
+        self.assertEqual(self.outcomes["errors"], 0)
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
 
 
 class Views(Comparison):

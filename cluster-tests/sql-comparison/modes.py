@@ -2,7 +2,7 @@
 """The modes in which the comparison and the model test run Tidemark. No mode may change an answer.
 
 plain     the defaults
-spill     so little memory that sorts, groups and joins keep their rows on disk
+spill     so little memory that sorts, groups, joins and windows keep their rows on disk
 portable  no vector instructions
 parallel  even small queries use several threads
 
@@ -19,7 +19,7 @@ TURNS = ("spill", "plain", "portable")
 MODES = (*TURNS, "parallel")
 WORK_MEM_MIN = "1B"
 # The names are those of EXPLAIN.
-SPILLING = ("Sort", "Aggregate", "Distinct", "Join")
+SPILLING = ("Sort", "Aggregate", "Distinct", "Join", "Window")
 MANY = 40  # plans or operators, of which some must have spilled
 PLAN_LINE = re.compile(r"\s*(?:-> +)?(.*?)  \(rows=(\d+)(.*)\)$")
 

@@ -326,13 +326,13 @@ class Standalone(WithNodes):
         self.assertEqual(writer.execute("SELECT count(seen) FROM t").fetchone(), (53000,))
 
     @unittest.skipUnless(FULL, SLOW)
-    def test_a_row_or_a_window_that_is_too_large_fails_alone(self):
+    def test_a_row_or_a_group_that_is_too_large_fails_alone(self):
         connection = self.connect()
         with self.fails_with("54000"):
             connection.execute("SELECT x, x, x, x, x, x, x, x, x "
                                "FROM (SELECT repeat('x', 30000000) OFFSET 0) v(x)")
         with self.fails_with("53200"):
-            connection.execute("SELECT max(repeat('x', 10000) || n) OVER () "
+            connection.execute("SELECT mode() WITHIN GROUP (ORDER BY repeat('x', 10000) || n) "
                                "FROM generate_series(1, 1000000) n")
         self.assertEqual(connection.execute("SELECT 1").fetchone(), (1,))
         self.assertLess(self.metric("tidemark_sql_memory_bytes"), MIB)

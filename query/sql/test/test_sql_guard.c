@@ -193,9 +193,8 @@ TEST(sql_guard, functions_notice_a_timeout)
 
 TEST(sql_guard, operators_notice_a_timeout)
 {
-    expect_timeout("SELECT count(*) FROM (SELECT max(t) OVER (ROWS BETWEEN CURRENT ROW AND 9000 "
-                   "FOLLOWING) FROM (SELECT repeat('a', 5000) || g % 2 AS t FROM "
-                   "generate_series(1, 4000) g) s) w WHERE max > ''");
+    expect_timeout("SELECT count(m) FROM (SELECT string_agg('', '') OVER (ROWS BETWEEN CURRENT ROW "
+                   "AND UNBOUNDED FOLLOWING) m FROM generate_series(1, 400000) g) w");
     expect_timeout("SELECT count(DISTINCT array_fill(repeat('a', 999999), ARRAY[9999 + g]))" ROWS);
 }
 

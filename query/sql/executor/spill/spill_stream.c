@@ -144,6 +144,11 @@ void spill_stream_put_across(struct spill_stream *s, const uint8_t *data, size_t
     }
 }
 
+uint64_t spill_stream_size(const struct spill_stream *s)
+{
+    return ((uint64_t)s->page_count * SPILL_PAGE_SIZE) + s->position;
+}
+
 void spill_stream_finish(struct spill_stream *s)
 {
     flush(s);
@@ -171,7 +176,7 @@ static bool load_page(struct spill_stream *s)
     sql_charge(page.size);
     if (s->buffer == NULL) {
         /* The first page is the largest, because only the last page can be short. */
-        s->buffer = sql_resize(c, NULL, page.size);
+        s->buffer = sql_resize(c, NULL, s->pages[0].size);
     }
     struct err e;
     bool was_paused = sql_guard_pause();
@@ -184,6 +189,18 @@ static bool load_page(struct spill_stream *s)
     s->position = 0;
     s->end = code == ERR_OK ? page.size : 0;
     return code == ERR_OK || sql_spill_space_fail(c, &e);
+}
+
+void spill_stream_seek(struct spill_stream *s, uint64_t offset)
+{
+    size_t page = offset / SPILL_PAGE_SIZE;
+    size_t position = offset % SPILL_PAGE_SIZE;
+    if (s->page_next != page + 1) {
+        s->page_next = page;
+        (void)load_page(s);
+    }
+    bool ok = !sql_failed(s->context) && SQL_CHECK(s->context, position < s->end);
+    s->position = ok ? position : s->end;
 }
 
 void spill_stream_get_across(struct spill_stream *s, uint8_t *data, size_t size)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A sequence of bytes on disk, which is written once and then read in order.
+/* A sequence of bytes on disk, which is written once and then read.
  *
  * All streams of a statement share one file (sql/core/sql_spill_space.h), so a statement needs one
  * descriptor however many it has. The file consists of pages. A stream keeps the number, the size
@@ -36,6 +36,10 @@ void spill_stream_deinit(struct spill_stream *s);
 void spill_stream_finish(struct spill_stream *s);
 /* Frees the buffer. The next read gives the first bytes. */
 void spill_stream_rewind(struct spill_stream *s);
+/* The number of bytes written so far. Only while writing. */
+uint64_t spill_stream_size(const struct spill_stream *s);
+/* The next read gives the bytes from 'offset' on, of which there must be some. */
+void spill_stream_seek(struct spill_stream *s, uint64_t offset);
 
 /* The slow paths of the next two functions. */
 void spill_stream_put_across(struct spill_stream *s, const uint8_t *data, size_t size);

@@ -313,6 +313,19 @@ static void put_column(struct spill_stream *s, enum sql_storage storage, bool ha
     }
 }
 
+/* Writes the first of the rows as one chunk, and returns their number. */
+static size_t put_chunk(struct sql_spill *s, const struct sql_vector *vectors, const uint32_t *rows,
+                        size_t count)
+{
+    count = plan_chunk(s, vectors, rows, count);
+    put_u32(&s->stream, count);
+    for (size_t k = 0; k < s->width; k++) {
+        put_column(&s->stream, s->storages[k], s->has_words[k], vectors[k], rows, count);
+    }
+    s->count += count;
+    return count;
+}
+
 void sql_spill_write(struct sql_spill *s, const struct sql_vector *vectors,
                      const uint32_t *selection, size_t count)
 {
@@ -324,14 +337,21 @@ void sql_spill_write(struct sql_spill *s, const struct sql_vector *vectors,
             sequence[i] = (uint32_t)(done + i);
         }
         const uint32_t *rows = selection != NULL ? selection + done : sequence;
-        step = plan_chunk(s, vectors, rows, step);
-        put_u32(&s->stream, step);
-        for (size_t k = 0; k < s->width; k++) {
-            put_column(&s->stream, s->storages[k], s->has_words[k], vectors[k], rows, step);
-        }
-        s->count += step;
-        done += step;
+        done += put_chunk(s, vectors, rows, step);
     }
+}
+
+size_t sql_spill_write_chunk(struct sql_spill *s, const struct sql_vector *vectors, size_t count,
+                             uint64_t *offset)
+{
+    uint32_t rows[SQL_LIMIT_BATCH_ROWS];
+    for (uint32_t i = 0; i < SQL_COUNT(rows); i++) {
+        rows[i] = i;
+    }
+    *offset = spill_stream_size(&s->stream);
+    return SQL_CHECK(s->arena.context, !s->finished)
+               ? put_chunk(s, vectors, rows, sql_batch_size(count))
+               : 0;
 }
 
 void sql_spill_finish(struct sql_spill *s)
@@ -378,16 +398,35 @@ static void get_column(struct sql_spill *s, size_t k, size_t first, size_t count
     }
 }
 
+/* Discards the batch that was last read, and returns the vectors of the next. */
+static const struct sql_vector *begin_batch(struct sql_spill *s)
+{
+    sql_spill_finish(s);
+    if (s->values == NULL) {
+        s->capacity = sql_batch_size((size_t)s->count);
+        s->values =
+            sql_resize(s->arena.context, NULL, s->width * s->capacity * (sizeof *s->values + 1));
+    }
+    sql_arena_reset(&s->objects);
+    return s->vectors;
+}
+
+size_t sql_spill_read_chunk(struct sql_spill *s, uint64_t offset, const struct sql_vector **vectors)
+{
+    struct sql_context *c = s->arena.context;
+    *vectors = begin_batch(s);
+    spill_stream_seek(&s->stream, offset);
+    size_t count = get_u32(&s->stream);
+    for (size_t k = 0; k < s->width && !sql_failed(c) && SQL_CHECK(c, count <= s->capacity); k++) {
+        get_column(s, k, 0, count);
+    }
+    return sql_failed(c) ? 0 : count;
+}
+
 size_t sql_spill_read(struct sql_spill *s, const struct sql_vector **vectors)
 {
     struct sql_context *c = s->arena.context;
-    sql_spill_finish(s);
-    *vectors = s->vectors;
-    if (s->values == NULL) {
-        s->capacity = sql_batch_size((size_t)s->count);
-        s->values = sql_resize(c, NULL, s->width * s->capacity * (sizeof *s->values + 1));
-    }
-    sql_arena_reset(&s->objects);
+    *vectors = begin_batch(s);
     size_t size_max = s->objects.size + OBJECTS_SIZE_MAX;
     size_t count = 0;
     /* Partitions are written in small chunks, several of which make a batch. */

@@ -72,6 +72,14 @@ void sql_spill_rewind(struct sql_spill *s);
 struct sql_spill *sql_spill_open_reader(struct sql_operator *op, const enum sql_type *types,
                                         const struct sql_spill *s);
 
+/* For access in any order, in place of sql_spill_write() and sql_spill_read(). The first function
+ * writes as many of the rows as make one chunk, and returns their number. The second reads the
+ * chunk at an offset that the first has set. */
+size_t sql_spill_write_chunk(struct sql_spill *s, const struct sql_vector *vectors, size_t count,
+                             uint64_t *offset);
+size_t sql_spill_read_chunk(struct sql_spill *s, uint64_t offset,
+                            const struct sql_vector **vectors);
+
 /* --- hash partitions (spill_partitions.c) --- */
 
 /* Rows divided by a hash of their keys. Equal keys get the same index in all partitions of one

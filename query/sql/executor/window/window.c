@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The window operator. The rows of a partition must be adjacent in its input, and in the window's
- * order. It holds one partition and the rest of the batch in which that partition ends.
+ * order. It holds one partition and the rest of the batch in which that partition ends. A
+ * partition that exceeds the memory of an operator goes to disk, except for its last rows.
  *
  * Arguments are evaluated once for each input row. PostgreSQL evaluates them whenever a function
  * needs them, which shows if they have effects. Such a call is lazy: the operator stores its whole
  * input, evaluates at each use, and outputs one row at a time. */
+#include "sql/executor/spill/sql_spill.h"
 #include "sql/executor/window/partition.h"
 #include "sql/planner/effects.h"
 
@@ -15,18 +17,15 @@ struct window {
     struct sql_rows spare; /* takes the unfinished partition when the earlier ones are dropped */
     /* Index in 'rows' of each output column; SIZE_MAX for a window function's result. */
     size_t *output_columns;
-    size_t *key_columns;   /* the partition keys, then the order keys */
-    size_t **call_columns; /* for each call: the arguments, the filter, the two bounds */
+    size_t *key_columns; /* the partition keys, then the order keys */
     /* Index in 'rows' of each input column; NULL unless a call is evaluated lazily. */
     size_t *input_columns;
     struct sql_window_call *calls;
-    bool needs_groups;
     bool input_ended;
-    struct sql_arena groups;
     struct sql_partition partition;
-    size_t first;    /* the first row of the partition */
-    size_t position; /* the next row to output */
-    size_t scanned;  /* no partition starts between 'position' and this row */
+    size_t rows_left; /* rows of the partition that are still to be output */
+    size_t next;      /* index in 'rows' of the first row that no partition has yet */
+    size_t scanned;   /* no partition starts between 'next' and this index */
 };
 
 static const struct sql_plan_call *first_call(const struct window *w)
@@ -60,13 +59,13 @@ static void store_input(struct window *w)
     }
 }
 
-struct sql_vector sql_window_eval(const struct sql_partition *p, const struct sql_expr *e,
-                                  size_t row)
+struct sql_vector sql_window_eval(struct sql_partition *p, const struct sql_expr *e, size_t row)
 {
     struct window *w = (struct window *)p->op;
     struct sql_list columns = w->op.plan->left->columns;
+    size_t index = sql_partition_seek(p, row);
     for (uint32_t i = 0; i < columns.count; i++) {
-        sql_emit_stored(&w->op, columns.items[i], &w->rows, w->input_columns[i], w->first + row);
+        sql_emit_stored(&w->op, columns.items[i], p->current.rows, w->input_columns[i], index);
     }
     return sql_eval(&w->op, e, sql_all_rows(1));
 }
@@ -76,24 +75,24 @@ static void prepare_call(struct window *w, size_t index)
     struct sql_operator *op = &w->op;
     struct sql_window_call *c = &w->calls[index];
     c->plan = op->plan->calls.items[index];
-    c->state_arena.context = op->run->context;
     c->is_lazy = is_lazy(op->run->program, c->plan);
     if (c->is_lazy && w->input_columns == NULL) {
         store_input(w);
     }
     struct sql_list args = c->plan->call->args;
-    size_t *columns = sql_take(&op->arena, (args.count + 3) * sizeof *columns);
-    for (uint32_t i = 0; i < args.count; i++) {
-        columns[i] = store(w, c->is_lazy ? NULL : args.items[i]);
-    }
-    columns[args.count] = store(w, c->is_lazy ? NULL : c->plan->filter);
-    columns[args.count + 1] = store(w, c->plan->bounds[0]);
-    columns[args.count + 2] = store(w, c->plan->bounds[1]);
-    w->call_columns[index] = columns;
     c->args = sql_new(&op->arena, args.count, sizeof *c->args);
+    for (uint32_t i = 0; i < args.count; i++) {
+        c->args[i] = store(w, c->is_lazy ? NULL : args.items[i]);
+    }
+    c->filter = store(w, c->is_lazy ? NULL : c->plan->filter);
+    c->bounds[0] = store(w, c->plan->bounds[0]);
+    c->bounds[1] = store(w, c->plan->bounds[1]);
+    c->keys = w->key_columns + first_call(w)->partition.count;
     sql_invocation_init(&c->invocation, op, c->plan->call, &op->arena);
     sql_frame_prepare(op, c);
-    w->needs_groups |= sql_window_needs_groups(c->plan);
+    if (c->plan->call->function->aggregate != NULL) {
+        c->aggregate = sql_window_aggregate_open(&w->partition, c);
+    }
 }
 
 static bool is_result(const struct sql_plan *plan, const struct sql_expr *column)
@@ -111,7 +110,6 @@ static void prepare(struct window *w)
 {
     struct sql_operator *op = &w->op;
     const struct sql_plan *plan = op->plan;
-    w->groups.context = op->run->context;
     w->partition.op = op;
     w->output_columns = sql_new(&op->arena, plan->columns.count, sizeof *w->output_columns);
     for (uint32_t i = 0; i < plan->columns.count; i++) {
@@ -126,7 +124,6 @@ static void prepare(struct window *w)
         w->key_columns[i] = store(w, keys.items[i]);
     }
     w->calls = sql_new(&op->arena, plan->calls.count, sizeof *w->calls);
-    w->call_columns = sql_new(&op->arena, plan->calls.count, sizeof *w->call_columns);
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         prepare_call(w, i);
     }
@@ -166,91 +163,73 @@ static size_t find_next_change(const struct window *w, const size_t *keys, size_
     return span.end;
 }
 
-static void find_groups(struct window *w)
-{
-    struct sql_partition *p = &w->partition;
-    const size_t *keys = w->key_columns + first_call(w)->partition.count;
-    size_t key_count = first_call(w)->order.count;
-    size_t end = w->first + p->count;
-    sql_arena_reset(&w->groups);
-    uint32_t *groups = sql_take(&w->groups, ((key_count > 0 ? p->count : 1) + 1) * sizeof *groups);
-    p->group_count = 0;
-    for (size_t row = w->first; row < end;
-         row = find_next_change(w, keys, key_count, (struct sql_span){row + 1, end})) {
-        groups[p->group_count++] = (uint32_t)(row - w->first);
-    }
-    groups[p->group_count] = (uint32_t)p->count;
-    p->groups = groups;
-}
-
-static struct sql_vector partition_column(const struct window *w, size_t column)
-{
-    return column != SIZE_MAX ? sql_rows_vector(&w->rows, column, w->first)
-                              : (struct sql_vector){0};
-}
-
-/* Starts the partition at 'position'. False: its end has not been read yet, or no row is left. */
+/* Starts the output of the next partition. False: its end has not been read yet, or no row is left. */
 static bool start_partition(struct window *w)
 {
-    if (w->position == w->rows.count) {
+    if (w->next == w->rows.count) {
         return false;
     }
     size_t key_count = first_call(w)->partition.count;
-    size_t from = w->scanned > w->position ? w->scanned : w->position + 1;
+    size_t from = w->scanned > w->next ? w->scanned : w->next + 1;
     w->scanned =
         find_next_change(w, w->key_columns, key_count, (struct sql_span){from, w->rows.count});
     if (w->scanned == w->rows.count && !w->input_ended) {
         return false;
     }
-    w->first = w->position;
-    w->partition.count = w->scanned - w->first;
-    w->partition.key =
-        partition_column(w, first_call(w)->order.count > 0 ? w->key_columns[key_count] : SIZE_MAX);
-    if (w->needs_groups) {
-        find_groups(w);
-    }
+    sql_partition_finish(&w->partition, &w->rows, (struct sql_span){w->next, w->scanned});
+    w->rows_left = w->partition.count;
+    w->next = w->scanned;
     for (uint32_t i = 0; i < w->op.plan->calls.count; i++) {
-        struct sql_window_call *c = &w->calls[i];
-        const size_t *columns = w->call_columns[i];
-        size_t count = c->plan->call->args.count;
-        for (size_t arg = 0; arg < count; arg++) {
-            c->args[arg] = partition_column(w, columns[arg]);
-        }
-        c->filter = partition_column(w, columns[count]);
-        c->bounds[0] = partition_column(w, columns[count + 1]);
-        c->bounds[1] = partition_column(w, columns[count + 2]);
-        c->progress = (struct sql_window_progress){0};
-        c->state = NULL;
+        w->calls[i].progress = (struct sql_window_progress){0};
     }
     return true;
 }
 
+/* Drops the rows before 'next'. */
 static void drop_finished_rows(struct window *w)
 {
     struct sql_vector *rest = sql_take(&w->op.scratch, w->stored.count * sizeof *rest);
     for (uint32_t i = 0; i < w->stored.count; i++) {
-        rest[i] = sql_rows_vector(&w->rows, i, w->position);
+        rest[i] = sql_rows_vector(&w->rows, i, w->next);
     }
-    sql_rows_append(&w->spare, rest, NULL, w->rows.count - w->position);
+    sql_rows_append(&w->spare, rest, NULL, w->rows.count - w->next);
     struct sql_rows emptied = w->rows;
     w->rows = w->spare;
     w->spare = emptied;
     sql_clear_rows(&w->spare);
-    w->scanned -= w->position;
-    w->position = 0;
-    w->first = 0;
-    w->partition.count = 0;
+    w->scanned -= w->next;
+    w->next = 0;
+}
+
+/* Moves the rows of the unfinished partition to disk if they need too much memory. The last row
+ * stays, to be compared with the row after it. */
+static void limit_memory(struct window *w)
+{
+    bool has_page = w->partition.pages != NULL && w->rows.count > SQL_LIMIT_BATCH_ROWS;
+    bool is_large = sql_spill_wanted(w->op.run->context, sql_rows_size(&w->rows), 0);
+    if (w->rows.count < 2 || !(has_page || is_large)) {
+        return;
+    }
+    w->next = w->rows.count - 1;
+    sql_partition_spill(&w->partition, &w->rows, w->next);
+    drop_finished_rows(w);
+    if (is_large) { /* frees the capacity that the spilled rows had */
+        sql_rows_deinit(&w->spare);
+        sql_rows_init_for(&w->op, &w->spare, w->stored);
+    }
 }
 
 static bool read_partition(struct window *w)
 {
+    sql_partition_clear(&w->partition);
     while (!start_partition(w)) {
         if (w->input_ended) {
             return false;
         }
-        if (w->position > 0) {
+        if (w->next > 0) {
             drop_finished_rows(w);
         }
+        limit_memory(w);
         size_t count = sql_pull_left(&w->op);
         w->input_ended = count == 0;
         if (count > 0) {
@@ -264,9 +243,26 @@ static bool read_partition(struct window *w)
     return true;
 }
 
-static size_t rows_left(const struct window *w)
+/* Computes the results of up to 'size' rows, and returns their number. Partitions that are in
+ * memory share a batch. */
+static size_t compute_batch(struct window *w, size_t size)
 {
-    return w->first + w->partition.count - w->position;
+    struct sql_partition *p = &w->partition;
+    size_t count = 0;
+    do {
+        size_t start = p->count - w->rows_left;
+        size_t more = w->rows_left < size - count ? w->rows_left : size - count;
+        for (uint32_t i = 0; i < w->op.plan->calls.count; i++) {
+            sql_window_compute(p, &w->calls[i], (struct sql_span){start, start + more}, count);
+        }
+        w->rows_left -= more;
+        count += more;
+        if (count == size || p->pages != NULL) {
+            break;
+        }
+        sql_partition_clear(p);
+    } while (start_partition(w));
+    return count;
 }
 
 static size_t window_next(struct sql_operator *op)
@@ -276,28 +272,28 @@ static size_t window_next(struct sql_operator *op)
     if (!op->started) {
         prepare(w);
     }
-    if (rows_left(w) == 0 && !read_partition(w)) {
+    if (w->rows_left == 0 && !read_partition(w)) {
         return 0;
     }
-    size_t size = w->input_columns != NULL ? 1 : sql_batch_size(w->rows.count - w->position);
+    struct sql_partition *p = &w->partition;
+    size_t row = p->count - w->rows_left;
+    size_t first = sql_partition_seek(p, row);
+    size_t size = w->input_columns != NULL ? 1 : sql_batch_size(p->current.rows->count - first);
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         w->calls[i].values = sql_new(&op->scratch, size, sizeof(union sql_value));
         w->calls[i].nulls = sql_new(&op->scratch, size, 1);
     }
-    size_t count = 0;
-    while (count < size && (rows_left(w) > 0 || start_partition(w))) {
-        size_t more = rows_left(w) < size - count ? rows_left(w) : size - count;
-        struct sql_span rows = {w->position - w->first, w->position - w->first + more};
-        for (uint32_t i = 0; i < plan->calls.count; i++) {
-            sql_window_compute(&w->partition, &w->calls[i], rows, count);
-        }
-        w->position += more;
-        count += more;
+    size_t count = compute_batch(w, size);
+    if (p->pages != NULL) { /* the calls have moved to other pages */
+        first = sql_partition_seek(p, row);
+    }
+    if (sql_failed(op->run->context)) {
+        return 0;
     }
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         if (w->output_columns[i] != SIZE_MAX) {
-            sql_emit_stored(op, plan->columns.items[i], &w->rows, w->output_columns[i],
-                            w->position - count);
+            sql_emit_stored(op, plan->columns.items[i], p->current.rows, w->output_columns[i],
+                            first);
         }
     }
     for (uint32_t i = 0; i < plan->calls.count; i++) {
@@ -312,9 +308,9 @@ static void window_close(struct sql_operator *op)
 {
     struct window *w = (struct window *)op;
     for (uint32_t i = 0; w->calls != NULL && i < op->plan->calls.count; i++) {
-        sql_arena_deinit(&w->calls[i].state_arena);
+        sql_window_aggregate_close(w->calls[i].aggregate);
     }
-    sql_arena_deinit(&w->groups);
+    sql_partition_clear(&w->partition);
     sql_rows_deinit(&w->rows);
     sql_rows_deinit(&w->spare);
 }

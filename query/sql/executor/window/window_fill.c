@@ -35,14 +35,14 @@ static struct sql_datum field_as(struct sql_operator *op, const struct sql_array
     return field.null || sql_cast(&op->scratch, from, type, &field.value) ? field : null_datum;
 }
 
-static struct point outside_point(const struct sql_partition *p, const struct sql_window_call *w,
+static struct point outside_point(struct sql_partition *p, const struct sql_window_call *w,
                                   enum side side)
 {
     size_t row = w->progress.outside[side];
     if (row == 0) {
         return (struct point){null_datum, null_datum};
     }
-    const struct sql_array *record = w->args[1 + side].values[row - 1].array;
+    const struct sql_array *record = sql_partition_at(p, w->args[1 + side], row - 1).value.array;
     if (record->count != 2) {
         sql_fail(p->op->run->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "prev and next of interpolate() must be records of a time and a value");
@@ -53,10 +53,10 @@ static struct point outside_point(const struct sql_partition *p, const struct sq
                           field_as(p->op, record, 1, w->plan->call->type)};
 }
 
-static struct point point_at(const struct sql_partition *p, const struct sql_window_call *w,
-                             size_t row)
+static struct point point_at(struct sql_partition *p, const struct sql_window_call *w, size_t row)
 {
-    return (struct point){sql_datum_at(p->key, row), sql_datum_at(w->args[0], row)};
+    return (struct point){sql_partition_at(p, w->keys[0], row),
+                          sql_partition_at(p, w->args[0], row)};
 }
 
 /* Interpolates linearly between 'a' and 'b' at 'time'. A 'prev' or 'next' point may have any time,
@@ -90,56 +90,58 @@ static struct sql_datum on_line(struct sql_context *c, enum sql_type type, struc
     return (struct sql_datum){.value = sql_real(type == SQL_FLOAT4 ? (float)value : value)};
 }
 
-static bool has_value_before(const struct sql_window_call *w)
+static bool has_value_before(struct sql_partition *p, const struct sql_window_call *w)
 {
-    return w->progress.known_before > 0 && !sql_is_null(w->args[0], w->progress.known_before - 1);
+    return w->progress.known_before > 0 &&
+           !sql_partition_at(p, w->args[0], w->progress.known_before - 1).null;
 }
 
-static struct sql_datum interpolate(const struct sql_partition *p, const struct sql_window_call *w,
+static struct sql_datum interpolate(struct sql_partition *p, const struct sql_window_call *w,
                                     size_t row)
 {
     const struct sql_window_progress *at = &w->progress;
     struct point before =
-        has_value_before(w) ? point_at(p, w, at->known_before - 1) : outside_point(p, w, BEFORE);
+        has_value_before(p, w) ? point_at(p, w, at->known_before - 1) : outside_point(p, w, BEFORE);
     struct point after =
         at->known_after < p->count ? point_at(p, w, at->known_after) : outside_point(p, w, AFTER);
     return on_line(p->op->run->context, w->plan->call->type, before, after,
-                   p->key.values[row].integer);
+                   sql_partition_at(p, w->keys[0], row).value.integer);
 }
 
-static struct sql_datum carry(const struct sql_window_call *w)
+static struct sql_datum carry(struct sql_partition *p, const struct sql_window_call *w)
 {
     const struct sql_window_progress *at = &w->progress;
-    if (has_value_before(w)) {
-        return sql_datum_at(w->args[0], at->known_before - 1);
+    if (has_value_before(p, w)) {
+        return sql_partition_at(p, w->args[0], at->known_before - 1);
     }
-    return at->outside[BEFORE] > 0 ? sql_datum_at(w->args[1], at->outside[BEFORE] - 1) : null_datum;
+    return at->outside[BEFORE] > 0 ? sql_partition_at(p, w->args[1], at->outside[BEFORE] - 1)
+                                   : null_datum;
 }
 
-struct sql_datum sql_window_fill(const struct sql_partition *p, struct sql_window_call *w,
-                                 size_t row)
+struct sql_datum sql_window_fill(struct sql_partition *p, struct sql_window_call *w, size_t row)
 {
     struct sql_window_progress *at = &w->progress;
-    if (sql_window_passes_filter(w, row)) {
+    if (sql_window_passes_filter(p, w, row)) {
         at->known_before = row + 1;
         at->outside[BEFORE] = 0;
-        return sql_datum_at(w->args[0], row);
+        return sql_partition_at(p, w->args[0], row);
     }
     for (size_t side = BEFORE; side <= AFTER && 1 + side < w->invocation.call.count; side++) {
-        if (!sql_is_null(w->args[1 + side], row)) {
+        if (!sql_partition_at(p, w->args[1 + side], row).null) {
             at->outside[side] = row + 1;
         }
     }
     int function = w->plan->call->function->variant;
     if (function == SQL_WINDOW_PREVIOUS) {
-        return carry(w);
+        return carry(p, w);
     }
     while (at->known_after < p->count &&
-           (at->known_after <= row || !sql_window_passes_filter(w, at->known_after))) {
+           (at->known_after <= row || !sql_window_passes_filter(p, w, at->known_after))) {
         at->known_after++;
     }
     if (function == SQL_WINDOW_LINEAR) {
         return interpolate(p, w, row);
     }
-    return at->known_after < p->count ? sql_datum_at(w->args[0], at->known_after) : null_datum;
+    return at->known_after < p->count ? sql_partition_at(p, w->args[0], at->known_after)
+                                      : null_datum;
 }
