@@ -83,13 +83,13 @@ class Passes:
                 if any(answers):
                     compare(f"{name}, while rows arrive", *answers)
                 runs: list[tuple[float, float]] = []
-                while (len(runs) < ARRIVALS_MAX and sum(map(sum, runs)) < ARRIVALS_MS
+                while (len(runs) < ARRIVALS_MAX and sum(a + b for a, b in runs) < ARRIVALS_MS
                        and (insert := next_insert(duckdb, text))):
                     duckdb.ask(insert)
                     self.client.run(insert)
                     runs.append(self.time_both(duckdb, text))
                 if runs:
-                    ours, theirs = map(statistics.median, zip(*runs))
+                    ours, theirs = (statistics.median(side) for side in zip(*runs))
                     yield name, ours, theirs
 
 
