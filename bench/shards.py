@@ -100,9 +100,9 @@ def measure(programs: str, load: Requests, count: int) -> Figures:
         figures["peak memory, a shard", "MiB"] = statistics.fmean(
             memory_of(node.pid) for node in nodes) / 2**20
         stored = [stored_samples(node, load) for node in nodes]
-        if sum(stored) != load.values:
-            raise Failure(f"the shards have {stored} of {load.values} samples")
-        return figures | {("the fullest shard", "samples"): max(stored)}
+    if sum(stored) != load.values:
+        raise Failure(f"the shards have {stored} of {load.values} samples")
+    return figures | {("the fullest shard", "samples"): max(stored)}
 
 
 def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None:
