@@ -7,6 +7,9 @@
 #include <stdlib.h>
 
 enum { UNJOINED_MIN = 1024 };
+/* Finding a value again takes several times its size. So a draft forgets its values when it has so
+ * many, and stores those that recur once more. */
+enum { KNOWN_VALUES_MAX = 32768 };
 
 struct draft_run {
     uint64_t first;
@@ -19,12 +22,19 @@ struct numbered {
     size_t number;
 };
 
+static void forget_values(struct id_selection_draft *d)
+{
+    index_map_deinit(&d->numbers);
+    arena_deinit(&d->arena);
+    d->numbers = (struct index_map){0};
+    d->arena = (struct arena){0};
+}
+
 void id_selection_draft_deinit(struct id_selection_draft *d)
 {
     mem_free(d->runs);
     buf_deinit(&d->values);
-    index_map_deinit(&d->numbers);
-    arena_deinit(&d->arena);
+    forget_values(d);
 }
 
 static bool has_values(const void *item, const void *values)
@@ -37,8 +47,11 @@ static size_t number_of(struct id_selection_draft *d, struct bytes values)
     uint64_t hash = series_key_hash(values);
     struct numbered *n = index_map_find(&d->numbers, hash, has_values, &values);
     if (n == NULL) {
+        if (d->numbers.count == KNOWN_VALUES_MAX) {
+            forget_values(d);
+        }
         n = arena_take(&d->arena, sizeof *n);
-        *n = (struct numbered){arena_copy(&d->arena, values), d->numbers.count};
+        *n = (struct numbered){arena_copy(&d->arena, values), d->value_count++};
         index_map_put(&d->numbers, hash, n);
         buf_put_blob(&d->values, values);
     }
@@ -89,7 +102,7 @@ void id_selection_draft_encode(struct id_selection_draft *d, struct buf *out)
 {
     join_runs(d);
     buf_put_u64(out, d->digest);
-    buf_put_varint(out, d->numbers.count);
+    buf_put_varint(out, d->value_count);
     buf_put_bytes(out, buf_bytes(&d->values));
     for (size_t i = 0; i < d->count; i++) {
         buf_put_varint(out, d->runs[i].first - (i > 0 ? d->runs[i - 1].last : 0));

@@ -14,8 +14,9 @@ struct id_selection_draft {
     size_t count;
     size_t capacity;
     size_t joined_count; /* of the runs, when neighbours were last joined */
-    struct buf values;   /* the distinct ones, as blobs */
-    struct index_map numbers;
+    struct buf values;   /* as blobs */
+    size_t value_count;
+    struct index_map numbers; /* finds the recent values */
     struct arena arena;
 };
 

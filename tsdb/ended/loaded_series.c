@@ -14,6 +14,9 @@
 enum { SERIES_SIZE = 160 };
 /* A view may find so many series by key beyond the budget, so that queries fail no small change. */
 enum { EXCESS_COUNT_MAX = 16384 };
+/* A reader that can use windows loads at most this share of the room. Its scan and its statement
+ * take several times as much from the same node, and loaded series cannot spill. */
+enum { ROOM_SHARE = 4 };
 
 #define VARIANT_STEP ((UINT64_C(1) << 48) + 1)
 
@@ -94,6 +97,13 @@ static uint64_t size_max(const struct tsdb *db)
     return active < budget - budget / 4 ? budget - active : budget / 4;
 }
 
+static uint64_t room_of_reader(const struct tsdb *db)
+{
+    uint64_t max = size_max(db);
+    uint64_t used = atomic_load(&db->loaded_size);
+    return used < max ? (max - used) / ROOM_SHARE : 0;
+}
+
 bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t from, int64_t until)
 {
     const struct ended_set *ended = series_set_ended(view_series_set(v, t));
@@ -104,14 +114,14 @@ bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t fro
             size += h->count * (SERIES_SIZE + 2 * h->keys[0].size);
         }
     }
-    return size == 0 || atomic_load(&v->loaded->db->loaded_size) + size < size_max(v->loaded->db);
+    return size == 0 || size < room_of_reader(v->loaded->db);
 }
 
 bool view_can_load_chosen(const struct tsdb_view *v, const struct table *t,
                           struct series_choice choice)
 {
-    uint64_t max = size_max(v->loaded->db);
-    uint64_t size = atomic_load(&v->loaded->db->loaded_size);
+    uint64_t max = room_of_reader(v->loaded->db);
+    uint64_t size = 0;
     struct ended_scan scan;
     ended_scan_init(&scan, v, t, choice);
     while (size < max && ended_scan_next(&scan) != NULL) {

@@ -23,9 +23,10 @@ bool loaded_series_lack_room(const struct loaded_series *l);
 /* The same for tsdb_series_are_near_limit(). */
 bool loaded_series_near_limit(const struct loaded_series *l);
 
-/* Estimates whether all ended series with rows in the inclusive range would fit. */
+/* Estimates whether all ended series with rows in the inclusive range would fit, and leave
+ * most of the room free. */
 bool view_can_load(const struct tsdb_view *v, const struct table *t, int64_t from, int64_t until);
-/* Whether the chosen series would fit. It reads their records, and ignores unreadable ones. */
+/* The same for the chosen series. It reads their records, and ignores unreadable ones. */
 bool view_can_load_chosen(const struct tsdb_view *v, const struct table *t,
                           struct series_choice choice);
 /* Replaces *s, which a scan or cursor over 'set' has returned, by a series that lasts. */

@@ -14,6 +14,7 @@
 #include "sql/dml/joined_series.h"
 #include "sql/dml/row_editor.h"
 #include "sql/dml/target_rows.h"
+#include "sql/executor/executor.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog.h"
@@ -252,12 +253,22 @@ static void add_steps(struct sql_execution *x, struct selection *s)
     sql_target_rows_change(&s->rows, STEP_DELETE, s->by_id);
 }
 
+/* Whether the log should get the ranges of a selection. Otherwise a second query finds its rows. */
+static bool prefers_ranges(struct sql_execution *x, const struct selection *s)
+{
+    const struct delete_plan *plan = x->plan;
+    if (plan->joined != NULL) {
+        return s->by_id.row_count > 0 || plan->joined->program->is_volatile;
+    }
+    return s->has_inexact_time ||
+           x->row_count > (uint64_t)sql_transaction_setting(x->transaction,
+                                                            SETTING_KEY_XACT_LOGGED_DELETE_ROWS);
+}
+
 static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
 {
     sql_return_rows(x, plan->returning);
-    const struct sql_query *by_series =
-        plan->joined != NULL && sql_needs_joined_series(x, plan->table) ? plan->joined
-                                                                        : plan->by_series;
+    const struct sql_query *by_series = plan->joined != NULL ? plan->joined : plan->by_series;
     /* Delete row by row if an earlier WITH item has changed the table, because a range tombstone
      * would also hide the rows that it wrote. */
     if (by_series == NULL || sql_transaction_revisits(x->transaction, plan->table)) {
@@ -273,10 +284,7 @@ static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
         (is_version_1 || series_set_total(plan->table->series) > LISTED_SERIES_MAX);
     find_range(x, s.change.all_series ? plan->in_total : by_series, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count + s.by_id.row_count;
-    bool is_range = is_version_1 || s.has_inexact_time ||
-                    x->row_count > (uint64_t)sql_transaction_setting(
-                                       x->transaction, SETTING_KEY_XACT_LOGGED_DELETE_ROWS);
-    if (x->row_count > 0 && is_range) {
+    if (x->row_count > 0 && (is_version_1 || prefers_ranges(x, &s))) {
         add_steps(x, &s);
     } else if (x->row_count > 0) {
         x->row_count = sql_run_edit(x, plan->rows);

@@ -4,7 +4,7 @@
 
 #include "sql/core/sql_strings.h"
 #include "sql/dml/row_editor.h"
-#include "tsdb/ended/loaded_series.h"
+#include "tsdb/catalog/series.h"
 
 struct split {
     struct sql_list of_tags; /* they may also read the joined tables */
@@ -53,9 +53,9 @@ struct sql_select *sql_select_joined_series(const struct sql_changed_table *t,
 {
     struct sql_arena *a = t->binding->arena;
     struct split split = {0};
-    if (sql_failed(a->context) || t->others == NULL || t->has_returning || where == NULL ||
+    if (sql_failed(a->context) || t->others == NULL || t->has_returning ||
         t->table->primary_count == 0 || series_set_ended(t->table->series) == NULL ||
-        !split_conditions(t, where, &split) || split.of_tags.count == 0) {
+        (where != NULL && !split_conditions(t, where, &split))) {
         return NULL;
     }
     struct sql_from *series = make_series(t, summaries, split.of_time);
@@ -75,9 +75,4 @@ struct sql_select *sql_select_joined_series(const struct sql_changed_table *t,
     select->from = sql_make_join(a, series, t->others);
     select->where = sql_make_and(a, split.of_tags);
     return select;
-}
-
-bool sql_needs_joined_series(const struct sql_execution *x, const struct table *t)
-{
-    return !view_can_load(x->view, t, INT64_MIN, INT64_MAX);
 }

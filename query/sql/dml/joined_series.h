@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lets DELETE ... USING and UPDATE ... FROM change whole series, if they join by tags alone.
  *
- * Such a statement usually logs its rows, which wakes their series. If the ended series of its table
- * do not fit into memory, it joins one row for each series instead, and names those by id:
+ * Such a statement usually logs its rows, which wakes their series. If its table has ended series,
+ * it joins one row for each series instead, and can name those by id:
  *
  *   SELECT DISTINCT ON (key) values, summaries, key
  *   FROM (SELECT tags, summaries FROM target WHERE bounds of the time GROUP BY tags) target, others
@@ -17,7 +17,5 @@
 struct sql_select *sql_select_joined_series(const struct sql_changed_table *t,
                                             struct sql_node *where, struct sql_list values,
                                             struct sql_list summaries);
-/* Whether this execution should use the query. */
-bool sql_needs_joined_series(const struct sql_execution *x, const struct table *t);
 
 #endif

@@ -275,7 +275,7 @@ static void run_update(struct sql_execution *x)
 {
     const struct update_plan *plan = x->plan;
     sql_return_rows(x, plan->returning);
-    bool joins_series = plan->joined != NULL && sql_needs_joined_series(x, plan->targets.table);
+    bool joins_series = plan->joined != NULL;
     if (joins_series || plan->query != NULL) {
         update_tags(x, joins_series ? plan->joined : plan->query);
     }
