@@ -27,3 +27,35 @@ TEST(id_selection_draft, neighbours_share_a_run_in_whatever_order_they_come)
     id_selection_draft_deinit(&draft);
     fixture_close(&f);
 }
+
+TEST(id_selection_draft, many_distinct_values_take_little_memory_and_keep_their_series)
+{
+    enum { COUNT = 250000, PERIOD = 200000 };
+    struct id_selection_draft draft = {0};
+    for (uint64_t id = 1; id <= COUNT; id++) {
+        uint64_t value = id % PERIOD;
+        id_selection_draft_add(&draft, &(struct series){.id = id}, bytes_of(&value, sizeof value));
+    }
+    EXPECT(id_selection_draft_size(&draft) / COUNT < 60);
+    struct buf encoded = {0};
+    id_selection_draft_encode(&draft, &encoded);
+    struct cursor in = cursor_of(buf_bytes(&encoded));
+    (void)cursor_u64(&in);
+    size_t count = cursor_varint(&in);
+    struct bytes *values = mem_array(count, sizeof *values);
+    for (size_t i = 0; i < count; i++) {
+        values[i] = cursor_blob(&in);
+    }
+    size_t right = 0;
+    for (uint64_t id = 1; id <= COUNT; id++) {
+        uint64_t value = id % PERIOD;
+        (void)cursor_varint(&in);
+        (void)cursor_varint(&in);
+        size_t number = cursor_varint(&in);
+        right += number < count && bytes_equal(values[number], bytes_of(&value, sizeof value));
+    }
+    EXPECT_UINT(right, COUNT);
+    mem_free(values);
+    buf_deinit(&encoded);
+    id_selection_draft_deinit(&draft);
+}

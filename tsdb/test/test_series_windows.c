@@ -40,3 +40,18 @@ TEST(series_windows, active_woken_and_ended_series_come_once_or_the_listing_fail
     EXPECT_UINT(count_listed(&f, ""), SIZE_MAX);
     fixture_close(&f);
 }
+
+TEST(series_windows, series_that_would_take_half_of_the_budget_need_windows)
+{
+    enum { COUNT = 8, SIZE = COUNT * 180 };
+    struct fixture f = open_ended(COUNT, 0);
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    tsdb_series_set_budget(f.db, UINT64_C(2) * SIZE);
+    EXPECT(!view_can_load(v, table_m(&f), INT64_MIN, INT64_MAX));
+    EXPECT(!view_can_load_chosen(v, table_m(&f), series_all()));
+    tsdb_series_set_budget(f.db, UINT64_C(8) * SIZE);
+    EXPECT(view_can_load(v, table_m(&f), INT64_MIN, INT64_MAX));
+    EXPECT(view_can_load_chosen(v, table_m(&f), series_all()));
+    tsdb_view_unpin(v);
+    fixture_close(&f);
+}

@@ -497,6 +497,22 @@ static void add_xmax(struct sql_binder *b, const struct sql_from *from, struct s
     }
 }
 
+/* A subquery that stands in for the table from->supplied keeps the names of the columns that it
+ * omits. Otherwise such a name could mean a table, and the whole row would silently be shorter. */
+static void add_omitted_names(struct sql_binder *b, const struct sql_from *from,
+                              struct sql_source *subquery)
+{
+    const struct sql_scope selected = {.names = subquery->names};
+    struct sql_list all = source_of(b, bind_supplied(b, from->supplied), from->alias).names;
+    for (uint32_t i = 0; i < all.count; i++) {
+        struct sql_name *n = all.items[i];
+        if (!sql_scope_has(&selected, n->name)) {
+            n->is_omitted = true;
+            sql_list_add(b->arena, &subquery->names, n);
+        }
+    }
+}
+
 static struct sql_source bind_item(struct sql_binder *b, struct surroundings around,
                                    const struct sql_from *from)
 {
@@ -530,6 +546,9 @@ static struct sql_source bind_item(struct sql_binder *b, struct surroundings aro
     }
     if (from->kind == SQL_FROM_SUPPLIED && from->left != NULL) {
         add_joined_names(b, around, from->left, &source);
+    }
+    if (from->kind == SQL_FROM_SUBQUERY && from->supplied != NULL) {
+        add_omitted_names(b, from, &source);
     }
     if (from->has_xmax) {
         add_xmax(b, from, &source);

@@ -33,6 +33,14 @@ bool sql_scope_has(const struct sql_scope *scope, const char *name)
     return has_match(scope, NULL, name);
 }
 
+static void check_readable(struct sql_binder *b, const struct sql_name *n, uint32_t position)
+{
+    if (n->is_omitted) {
+        sql_fail_at(b->context, position, SQLSTATE_UNDEFINED_COLUMN,
+                    "column \"%s\" cannot be read here", n->name);
+    }
+}
+
 static struct sql_name *find_in(struct sql_binder *b, const struct sql_scope *scope,
                                 const char *table, const struct sql_node *node)
 {
@@ -46,6 +54,7 @@ static struct sql_name *find_in(struct sql_binder *b, const struct sql_scope *sc
             sql_fail_at(b->context, node->position, SQLSTATE_AMBIGUOUS_COLUMN,
                         "column reference \"%s\" is ambiguous", node->text);
         }
+        check_readable(b, n, node->position);
         found = n;
     }
     if (found != NULL && b->notes != NULL) {
@@ -166,6 +175,7 @@ static struct sql_list names_of_table(struct sql_binder *b, struct sql_scope *sc
     for (uint32_t i = 0; i < owner->names.count; i++) {
         struct sql_name *n = owner->names.items[i];
         if (matches(n, table, NULL)) {
+            check_readable(b, n, position);
             n = memcpy(sql_take(b->arena, sizeof *n), n, sizeof *n);
             if (owner != scope) {
                 n->value = sql_capture(b, scope, owner, n->value);

@@ -27,6 +27,7 @@ struct sql_name {
     bool is_system;
     bool needs_table; /* merged by USING, so only the qualified form table.name finds this column */
     bool is_function; /* the only column of a function, which is also its whole row */
+    bool is_omitted;  /* its subquery stands in for a table but lacks it, so any use fails */
     bool padded;      /* an outer join may make its whole row null */
     struct sql_padding *padding; /* the innermost such join (padded_rows.h); may be NULL */
     /* The column's origin; set only if sql_binder.notes is set. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds out which columns an expression reads, by binding it where only those columns exist. The
+/* Finds out which columns an expression reads, by binding it where only those columns are readable. The
  * binder's own rules then decide about aliases and about names inside subqueries. */
 #include "sql/dml/row_changes.h"
 
@@ -18,8 +18,10 @@ static struct sql_from *make_source(struct sql_arena *a, const struct sql_change
         sql_add_tag_names(a, t->table, false, &columns);
     }
     const char *alias = t->from->alias != NULL ? t->from->alias : t->from->table.name;
-    return columns.count > 0 ? sql_make_subquery(a, columns, t->from, alias, (struct sql_list){0})
-                             : NULL;
+    struct sql_from *source = sql_make_subquery(a, columns, columns.count > 0 ? t->from : NULL,
+                                                alias, (struct sql_list){0});
+    source->supplied = t->table; /* so that the binder refuses its other columns */
+    return source;
 }
 
 /* Whether 'value' reads only the 'visible' columns. A volatile expression does not qualify, because
