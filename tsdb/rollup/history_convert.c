@@ -2,15 +2,15 @@
 /* Maps the measures of one bucket layout to those of another, and converts their numbers. */
 #include "tsdb/rollup/history_convert.h"
 
-#include <float.h>
 #include <math.h>
 
 #include "base/check.h"
+#include "base/extended.h"
 #include "base/mem.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/rollup/rollup_export.h"
 
-#define WORD_RANGE 18446744073709551616.0L
+#define WORD_RANGE ((extended_integer)1 << 64)
 
 struct mapping {
     size_t word; /* the first word in an old bucket; 0: there is none */
@@ -81,64 +81,40 @@ bool history_converter_has(const struct history_converter *c, size_t measure)
     return c->mappings[measure].word != 0;
 }
 
-/* --- numbers. A long double holds every integer of 64 bits. --- */
+/* --- numbers. A sum of integers has two words, with the low word first. --- */
 
-static void negate(uint64_t halves[2])
+static extended_integer read_integer(enum value_type type, bool is_sum, const uint64_t *words)
 {
-    halves[0] = 0 - halves[0];
-    halves[1] = ~halves[1] + (halves[0] == 0 ? 1 : 0);
+    if (is_sum) {
+        return ((int64_t)words[1] * WORD_RANGE) + words[0];
+    }
+    return value_is_unsigned(type) ? (extended_integer)words[0] : (int64_t)words[0];
 }
 
-static long double read_number(enum value_type type, bool is_sum, const uint64_t *words)
+static uint64_t word_of_real(bool is_float, double real)
 {
-    if (value_is_real(type)) {
-        return (long double)decimal_value(is_sum ? DECIMAL_DOUBLE : decimal_kind_of(type),
-                                          words[0]);
-    }
-    if (!is_sum) {
-        return value_is_unsigned(type) ? (long double)words[0] : (long double)(int64_t)words[0];
-    }
-    uint64_t halves[2] = {words[0], words[1]};
-    bool is_negative = (int64_t)words[1] < 0;
-    if (is_negative) {
-        negate(halves);
-    }
-    long double size = ((long double)halves[1] * WORD_RANGE) + (long double)halves[0];
-    return is_negative ? -size : size;
-}
-
-static bool put_real(enum value_type type, long double v, uint64_t *word)
-{
-    if (isfinite(v) &&
-        fabsl(v) > (type == VALUE_FLOAT ? (long double)FLT_MAX : (long double)DBL_MAX)) {
-        return false;
-    }
-    if (type == VALUE_FLOAT) {
+    if (is_float) {
         uint32_t bits = 0;
-        memcpy(&bits, &(float){(float)v}, sizeof bits);
-        *word = bits;
-    } else {
-        memcpy(word, &(double){(double)v}, sizeof *word);
+        memcpy(&bits, &(float){(float)real}, sizeof bits);
+        return bits;
     }
-    return true;
+    uint64_t word = 0;
+    memcpy(&word, &real, sizeof word);
+    return word;
 }
 
-static bool put_number(enum value_type type, bool is_sum, long double v, uint64_t *words)
+static bool put_integer(enum value_type type, bool is_sum, struct extended v, uint64_t *words)
 {
-    if (value_is_real(type)) {
-        return put_real(is_sum ? VALUE_DOUBLE : type, v, words);
-    }
-    v = rintl(v);
-    if (!isfinite(v) || fabsl(v) >= WORD_RANGE * (is_sum ? WORD_RANGE / 2 : 1)) {
+    extended_integer n = 0;
+    if (!extended_to_integer(v, EXTENDED_TIES_TO_EVEN, &n)) {
         return false;
     }
-    uint64_t halves[2] = {(uint64_t)fmodl(fabsl(v), WORD_RANGE), (uint64_t)(fabsl(v) / WORD_RANGE)};
-    if (v < 0) {
-        negate(halves);
+    words[0] = (uint64_t)n;
+    if (is_sum) {
+        words[1] = (uint64_t)(n >> 64);
+        return true;
     }
-    memcpy(words, halves, (is_sum ? 2 : 1) * sizeof *words);
-    bool reads_negative = !value_is_unsigned(type) && (int64_t)words[0] < 0;
-    return is_sum || (reads_negative == (v < 0) && value_word_is_valid(type, words[0]));
+    return read_integer(type, false, words) == n && value_word_is_valid(type, words[0]);
 }
 
 static bool convert_number(const struct mapping *from, const struct rollup_measure *m,
@@ -149,12 +125,26 @@ static bool convert_number(const struct mapping *from, const struct rollup_measu
                                 (is_sum && value_is_real(from->type) == value_is_real(m->type)))) {
         return true;
     }
-    long double v = read_number(from->type, is_sum, words);
+    double real = 0;
+    struct extended v = {0};
+    if (value_is_real(from->type)) {
+        real = decimal_value(is_sum ? DECIMAL_DOUBLE : decimal_kind_of(from->type), words[0]);
+        v = isfinite(real) ? extended_of_double(real) : v;
+    } else {
+        v = extended_of_integer(read_integer(from->type, is_sum, words));
+    }
+    v = extended_scale(v, from->exponent);
+    if (!value_is_real(m->type)) {
+        return isfinite(real) && put_integer(m->type, is_sum, v, words);
+    }
     if (is_sum) {
         words[1] = 0;
     }
-    v = from->exponent < 0 ? v / powl(10, -from->exponent) : v * powl(10, from->exponent);
-    return put_number(m->type, is_sum, v, words);
+    bool is_float = !is_sum && m->type == VALUE_FLOAT;
+    double converted = is_float ? (double)extended_to_float(v) : extended_to_double(v);
+    /* An infinity or a NaN stays. The addition makes a signalling NaN quiet. */
+    words[0] = word_of_real(is_float, isfinite(real) ? converted : real + real);
+    return isfinite(converted);
 }
 
 /* --- buckets and records --- */

@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/check.h"
+#include "base/extended.h"
 #include "base/text/ascii.h"
 
 __extension__ typedef unsigned __int128 wide;
@@ -15,6 +17,9 @@ __extension__ typedef unsigned __int128 wide;
 #define DAY (86400000 * MS)
 
 enum { NUMBER_SIZE_MAX = 127, MINUTES = 2, MILLISECONDS = 4 };
+
+/* A number below 2^UNDERFLOW_POWER is 0. An exponent beyond EXPONENT_MAX changes no result. */
+enum { UNDERFLOW_POWER = -16446, EXPONENT_MAX = 20000 };
 
 /* Printing uses only the entries up to MILLISECONDS. */
 static const struct {
@@ -57,16 +62,76 @@ static void skip_spaces(struct cursor *in)
     }
 }
 
-/* Any form of strtod(), as in PostgreSQL. A long double holds every integer of 64 bits. */
-static bool take_number(struct cursor *in, long double *number)
+/* Returns the magnitude of a finite number that strtod() has accepted. The result of strtod() itself
+ * cannot hold every integer of 64 bits. */
+static struct extended read_magnitude(const char *text)
+{
+    const char *x = strpbrk(text, "xX");
+    int base = x != NULL ? 16 : 10;
+    const char *p = x != NULL ? x + 1 : text + strcspn(text, ".0123456789");
+    const char *end = p + strcspn(p, x != NULL ? "pP" : "eE");
+    extended_integer digits = 0;
+    int32_t places = 0; /* the text before the exponent is digits * base^places */
+    for (bool is_fraction = false; p < end; p++) {
+        if (*p == '.') {
+            is_fraction = true;
+            continue;
+        }
+        if (digits < (extended_integer)1 << 120) {
+            digits = (digits * base) + strtol((char[]){*p, '\0'}, NULL, base);
+        } else {
+            places++;
+        }
+        places -= is_fraction ? 1 : 0;
+    }
+    if (digits == 0) {
+        return (struct extended){0};
+    }
+    for (; digits % base == 0; digits /= base) {
+        places++;
+    }
+    double written = *end != '\0' ? strtod(end + 1, NULL) : 0;
+    int32_t exponent = (int32_t)fmax(-EXPONENT_MAX, fmin(written, EXPONENT_MAX));
+    struct extended number = extended_of_integer(digits);
+    if (x == NULL) {
+        return extended_scale(number, places + exponent);
+    }
+    number.exponent += (4 * places) + exponent;
+    return number;
+}
+
+/* Consumes a number from 0 to UINT64_MAX in any form of strtod(), as in PostgreSQL. */
+static bool take_number(struct cursor *in, struct extended *number)
 {
     char copy[NUMBER_SIZE_MAX + 1] = "";
     char *end = NULL;
     memcpy(copy, in->data, in->size < NUMBER_SIZE_MAX ? in->size : NUMBER_SIZE_MAX);
-    *number = strtold(copy, &end);
+    double rough = strtod(copy, &end);
     (void)cursor_take(in, (size_t)(end - copy));
     skip_spaces(in);
-    return end > copy && *number >= 0 && *number <= (long double)UINT64_MAX;
+    if (end == copy || !isfinite(rough)) {
+        return false;
+    }
+    *end = '\0';
+    *number = read_magnitude(copy);
+    if (number->exponent + 64 <= UNDERFLOW_POWER) {
+        *number = (struct extended){0};
+    }
+    return number->significand == 0 || (!signbit(rough) && number->exponent <= 0);
+}
+
+/* Returns number * ns, rounded. The integer part of the number is multiplied exactly. */
+static wide multiply(struct extended number, uint64_t ns)
+{
+    extended_integer whole = 0;
+    extended_integer rest = 0;
+    bool fits = extended_to_integer(number, EXTENDED_TOWARD_ZERO, &whole);
+    CHECK(fits);
+    struct extended fraction = extended_add(number, extended_of_integer(-whole));
+    fits = extended_to_integer(extended_multiply(fraction, extended_of_integer(ns)),
+                               EXTENDED_TIES_AWAY, &rest);
+    CHECK(fits);
+    return (wide)((whole * ns) + rest);
 }
 
 /* Consumes a unit and returns its nanoseconds. Returns 0 if no valid unit follows. */
@@ -90,21 +155,21 @@ bool duration_take(struct bytes *text, struct duration_rules rules, uint64_t *ms
     wide total_ms = 0;
     do {
         bool first = in.size == text->size;
-        long double number = 0;
+        struct extended number = {0};
         if (in.size == 0 || !take_number(&in, &number)) {
             return false;
         }
         uint64_t ns = take_unit(&in, rules.capital_m);
         bool more = in.size > 0 && ascii_is_digit(in.data[0]);
-        if (ns == 0 && (!first || more || (rules.bare_unit == NULL && number > 0))) {
+        if (ns == 0 && (!first || more || (rules.bare_unit == NULL && number.significand > 0))) {
             return false;
         }
-        if (ns == 0 && number > 0) {
+        if (ns == 0 && number.significand > 0) {
             ns = unit_ns(bytes_str(rules.bare_unit));
         }
-        uint64_t whole = (uint64_t)number;
-        sum += ((wide)whole * ns) + (uint64_t)llroundl((number - whole) * ns);
-        sum += sum == 0 && number > 0 ? 1 : 0; /* stay above 0, which often means "no limit" */
+        sum += multiply(number, ns);
+        /* Stay above 0, which often means "no limit". */
+        sum += sum == 0 && number.significand > 0 ? 1 : 0;
         total_ms = (sum + (rules.nearest ? MS / 2 : MS - 1)) / MS;
         if (total_ms > rules.ms_max) {
             return false;
@@ -136,11 +201,11 @@ bool duration_warn_of_capital_m(struct bytes text, char warning[DURATION_WARNING
         return false;
     }
     struct cursor in = cursor_of(text);
-    long double number = 0;
+    struct extended number = {0};
     while (in.size > 0 && take_number(&in, &number)) {
-        if (take_unit(&in, false) == 0 && take_unit(&in, true) != 0 && number > 0) {
+        if (take_unit(&in, false) == 0 && take_unit(&in, true) != 0 && number.significand > 0) {
             char shown[SHOWN_MAX];
-            (void)snprintf(shown, sizeof shown, "%.10Lg", number);
+            (void)snprintf(shown, sizeof shown, "%.10g", extended_to_double(number));
             (void)snprintf(warning, DURATION_WARNING_SIZE,
                            "%sM means minutes, not months. Write %smon for months, or %smin for "
                            "minutes",

@@ -5,8 +5,7 @@
  * second and third argument are prev and next, which supply points outside the queried range. The
  * binder makes each null in all rows but the first row that needs it, so it is computed at most
  * once. */
-#include <math.h>
-
+#include "base/extended.h"
 #include "sql/executor/window/partition.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/types/sql_text.h"
@@ -75,9 +74,13 @@ static struct sql_datum on_line(struct sql_context *c, enum sql_type type, struc
     double slice = (double)((sql_wide)time - a.time.value.integer) /
                    (double)((sql_wide)b.time.value.integer - a.time.value.integer);
     if (type <= SQL_INT8) {
-        long double low = (long double)a.value.value.integer;
-        long double value = roundl(low + (((long double)b.value.value.integer - low) * slice));
-        if (value < (long double)INT64_MIN || value > (long double)INT64_MAX) {
+        extended_integer low = a.value.value.integer;
+        struct extended rise = extended_multiply(extended_of_integer(b.value.value.integer - low),
+                                                 extended_of_double(slice));
+        extended_integer value = 0;
+        if (!extended_to_integer(extended_add(extended_of_integer(low), rise), EXTENDED_TIES_AWAY,
+                                 &value) ||
+            value < INT64_MIN || value > INT64_MAX) {
             sql_fail(c, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE, "bigint out of range");
             return null_datum;
         }
