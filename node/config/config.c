@@ -668,22 +668,31 @@ void config_print_help(struct buf *out)
     size_t count = 0;
     const struct config_option *options = config_options(&count);
     buf_printf(
-        out, "tidemarkd runs one node of Tidemark, either standalone or as a member of a cluster.\n"
-             "\n"
-             "usage: tidemarkd [--OPTION VALUE | --OPTION=VALUE]...\n"
-             "       tidemarkd restore BACKUP NEWDIR [RESTORE OPTIONS] [--name NAME] "
-             "[--wal-segment-size SIZE]\n"
-             "       tidemarkd salvage SRC NEWDIR [--until ENTRY] [--name NAME] "
-             "[--wal-segment-size SIZE]\n"
-             "\n"
-             "restore makes NEWDIR the first node of a new cluster, from the result of 'tidemark "
-             "backup'.\n"
-             "salvage copies the intact data of SRC, a damaged data directory or a backup, into "
-             "NEWDIR, which\n"
-             "starts a new cluster. With --until it leaves out the log entries after ENTRY.\n"
-             "\n"
-             "Options, with their defaults in brackets:\n");
+        out,
+        "tidemarkd runs one node of Tidemark, either standalone or as a member of a cluster.\n"
+        "\n"
+        "usage: tidemarkd [--OPTION VALUE | --OPTION=VALUE]...\n"
+        "       tidemarkd restore BACKUP NEWDIR [RESTORE OPTIONS] [--name NAME] "
+        "[--wal-segment-size SIZE]\n"
+        "       tidemarkd salvage SRC NEWDIR [--until ENTRY] [--name NAME] "
+        "[--wal-segment-size SIZE]\n"
+        "\n"
+        "restore makes NEWDIR the first node of a new cluster, from the result of 'tidemark "
+        "backup'.\n"
+        "salvage copies the intact data of SRC, a damaged data directory or a backup, into "
+        "NEWDIR, which\n"
+        "starts a new cluster. With --until it leaves out the log entries after ENTRY.\n"
+        "\n"
+        "Examples:\n"
+        "  tidemarkd --data-dir data                        a standalone node on 127.0.0.1\n"
+        "  tidemarkd --config /etc/tidemark/tidemark.toml   a node with its options in a file\n"
+        "  tidemark cluster init DIR --hosts db1,db2,db3    writes such files for a cluster\n"
+        "\n"
+        "The default of each option is in brackets.\n");
     for (size_t i = 0; i < count; i++) {
+        if (options[i].heading != NULL) {
+            buf_printf(out, "\n%s:\n", options[i].heading);
+        }
         if (!options[i].hidden) {
             print_option_help(&options[i], out);
         }

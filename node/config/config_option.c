@@ -56,18 +56,73 @@ static const char *const wal_levels[] = {
 
 /* The options, in the order in which --help lists them. */
 static const struct config_option options[] = {
-    {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
-     .help = "the name of this node; without this option, a member keeps its current name"},
     {"data-dir", OPTION_TEXT, FIELD(data_dir), .fallback = "tidemark-data", .value_help = "DIR",
-     .help = "the data directory; it is created if it is missing"},
-    {"external-dir", OPTION_TEXT, FIELD(external_dir), .fallback_help = "extern in data-dir",
+     .help = "the data directory; it is created if it is missing", .heading = "Common options"},
+    {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
+     .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql' and "
+             "all queries over HTTP; if the default address is in use, the node does not listen "
+             "on it"},
+    {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
+     .help = "the address for HTTP (writes, queries, metrics and probes), or off; if the default "
+             "address is in use, the node runs without HTTP"},
+    {"listen-client", OPTION_ADDRESS, FIELD(listen_client), .fallback = "127.0.0.1:7070",
+     .help = "the address for gRPC clients, such as the tidemark command"},
+    {"memory", OPTION_SIZE, FIELD(memory_size), .min = 64 * LIMIT_MIB,
+     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback_help = "that of the machine or cgroup",
+     .help = "the memory budget, which sizes the node's limits and caches", .exact_variable = true},
+    {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
+     .help = "the initial WAL level of a standalone node (byrl commits through the Raft log); the "
+             "setting ts.wal.wal_level changes it later"},
+    {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
+     .help = "the name of this node; without this option, a member keeps its current name",
+     .heading = "Cluster"},
+    {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
+     .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
+             "the same list"},
+    {"listen-peer", OPTION_ADDRESS, FIELD(listen_peer), .fallback = "127.0.0.1:7071",
+     .help = "the address for connections from other nodes"},
+    {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
+     .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
+    {"advertise-client", OPTION_ADDRESS, FIELD(advertise_client), .fallback_help = "listen-client",
+     .help = "the address at which clients reach listen-client"},
+    {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
      .value_help = "DIR",
-     .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
-             "files, or off"},
-    {"backup-dirs", OPTION_TEXT, FIELD(backup_dirs), .fallback_help = "none",
-     .value_help = "DIR,...",
-     .help = "the directories from which the SQL statement RESTORE may read backups, besides "
-             "external-dir"},
+     .help = "turns on TLS for all ports, with ca.crt and node.crt and node.key (or tls.crt and "
+             "tls.key) in this directory; a standalone node needs only an ordinary server "
+             "certificate and its key; changed files are reloaded",
+     .heading = "Security"},
+    {"admin-password-file", OPTION_TEXT, FIELD(admin_password_file), .fallback_help = "none",
+     .value_help = "FILE",
+     .help = "if the cluster has no users, create the user admin with the password in this file "
+             "before any client is served"},
+    {"reset-admin-password", OPTION_SWITCH, FIELD(reset_admin_password), .fallback = "false",
+     .help = "give the user admin the password in admin-password-file and all rights, even if "
+             "the cluster has users",
+     .flag_only = true},
+    {"server-certs-dir", OPTION_TEXT, FIELD(server_certs_dir), .fallback_help = "none",
+     .value_help = "DIR",
+     .help = "with certs-dir, a separate certificate for the SQL, gRPC and HTTP ports, from any "
+             "CA: tls.crt and tls.key, server.crt and server.key, or fullchain.pem and privkey.pem",
+     .exact_variable = true},
+    {"tls-mode", OPTION_CHOICE, FIELD(tls_mode), .choices = tls_modes, .fallback = "require",
+     .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
+             "in which a running cluster moves to TLS"},
+    {"http-hosts", OPTION_HOSTS, FIELD(http_hosts), .fallback_help = "none",
+     .help = "the host names under which browsers may reach a node without users, besides IP "
+             "addresses, localhost and the advertised hosts",
+     .exact_variable = true},
+    {"console", OPTION_CHOICE, FIELD(console), .choices = switch_states, .fallback = "on",
+     .help = "whether listen-http serves the web console and queries in SQL, InfluxQL and PromQL",
+     .exact_variable = true},
+    {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
+     .help = "serve /metrics to anyone, even if the cluster has users"},
+    {"metrics-names", OPTION_CHOICE, FIELD(metrics_names), .choices = switch_states,
+     .fallback = "on", .exact_variable = true,
+     .help = "whether /metrics, which every user can read, names tables, views and slots"},
+    {"log-level", OPTION_CHOICE, FIELD(log_level), .choices = log_levels, .fallback = "info",
+     .help = "the lowest level of log lines to print", .heading = "Logging and alerts"},
+    {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",
+     .help = "the format of the log on standard error"},
     {"alertmanager", OPTION_RECEIVERS, FIELD(alertmanagers), .fallback_help = "none",
      .help = "receivers of alerts that are Alertmanagers; the flag and a name may repeat",
      .exact_variable = true},
@@ -80,6 +135,29 @@ static const struct config_option options[] = {
     {"notify-ca-file", OPTION_TEXT, FIELD(receivers.ca_file), .fallback_help = "the system's",
      .value_help = "FILE", .help = "the CA certificates that verify receivers",
      .exact_variable = true},
+    {"backup-dirs", OPTION_TEXT, FIELD(backup_dirs), .fallback_help = "none",
+     .value_help = "DIR,...",
+     .help = "the directories from which the SQL statement RESTORE may read backups, besides "
+             "external-dir",
+     .heading = "Backups and exports"},
+    {"external-dir", OPTION_TEXT, FIELD(external_dir), .fallback_help = "extern in data-dir",
+     .value_help = "DIR",
+     .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
+             "files, or off"},
+    {"archive-dir", OPTION_TEXT, FIELD(archive_dir), .fallback_help = "none", .value_help = "DIR",
+     .help = "where this node stores archive files while it leads and archive_mode is on: a "
+             "directory, or s3://bucket/prefix"},
+    {"allow-archive-command", OPTION_SWITCH, FIELD(allow_archive_command), .fallback = "false",
+     .help = "run the setting archive_command in a shell; whoever can change settings can then "
+             "run any command as the node's user"},
+    {"object-store", OPTION_TEXT, FIELD(object_store), .fallback_help = "none", .value_help = "URL",
+     .help =
+         "where parts older than ts.tier.cold_after are kept, as s3://bucket/prefix; give every "
+         "node the same URL",
+     .heading = "Buckets"},
+    {"object-cache-size", OPTION_SIZE, FIELD(object_cache_size),
+     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "4GiB",
+     .help = "the disk space for data that was read from object-store; 0 keeps none on disk"},
     {"allow-buckets", OPTION_TEXT, FIELD(allow_buckets), .fallback_help = "none",
      .value_help = "URL,...",
      .help = "the only places in which EXPORT, IMPORT and RESTORE may use a bucket, each as "
@@ -92,37 +170,8 @@ static const struct config_option options[] = {
      .help = "for buckets, use the role of this EC2 instance if there are no other credentials"},
     {"strict-profiles", OPTION_SWITCH, FIELD(strict_profiles), .fallback = "false",
      .help = "for buckets, rank a profile's role, keys and endpoints as AWS's tools do"},
-    {"object-store", OPTION_TEXT, FIELD(object_store), .fallback_help = "none", .value_help = "URL",
-     .help =
-         "where parts older than ts.tier.cold_after are kept, as s3://bucket/prefix; give every "
-         "node the same URL"},
-    {"object-cache-size", OPTION_SIZE, FIELD(object_cache_size),
-     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "4GiB",
-     .help = "the disk space for data that was read from object-store; 0 keeps none on disk"},
-    {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
-     .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
-             "the same list"},
-    {"listen-client", OPTION_ADDRESS, FIELD(listen_client), .fallback = "127.0.0.1:7070",
-     .help = "the address for gRPC clients, such as the tidemark command"},
-    {"advertise-client", OPTION_ADDRESS, FIELD(advertise_client), .fallback_help = "listen-client",
-     .help = "the address at which clients reach listen-client"},
-    {"listen-peer", OPTION_ADDRESS, FIELD(listen_peer), .fallback = "127.0.0.1:7071",
-     .help = "the address for connections from other nodes"},
-    {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
-     .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
-    {"listen-http", OPTION_LISTEN, FIELD(listen_http), .fallback = "127.0.0.1:8080",
-     .help = "the address for HTTP (writes, queries, metrics and probes), or off; if the default "
-             "address is in use, the node runs without HTTP"},
-    {"http-hosts", OPTION_HOSTS, FIELD(http_hosts), .fallback_help = "none",
-     .help = "the host names under which browsers may reach a node without users, besides IP "
-             "addresses, localhost and the advertised hosts",
-     .exact_variable = true},
-    {"listen-sql", OPTION_LISTEN, FIELD(listen_sql), .fallback = "127.0.0.1:26257",
-     .help = "the address for psql and PostgreSQL drivers; off also disables 'tidemark sql' and "
-             "all queries over HTTP; if the default address is in use, the node does not listen "
-             "on it"},
     {"listen-thanos", OPTION_LISTEN, FIELD(listen_thanos), .fallback = "off",
-     .help = "the address for Thanos Query, or off", .exact_variable = true},
+     .help = "the address for Thanos Query, or off", .exact_variable = true, .heading = "Thanos"},
     {"thanos-database", OPTION_TEXT, FIELD(thanos_database), .fallback_help = "none",
      .value_help = "NAME", .help = "the database of metrics that listen-thanos serves",
      .exact_variable = true},
@@ -131,42 +180,19 @@ static const struct config_option options[] = {
      .help = "the external labels by which Thanos tells this cluster from others; give every node "
              "the same list",
      .exact_variable = true},
-    {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
-     .value_help = "DIR",
-     .help = "turns on TLS for all ports, with ca.crt and node.crt and node.key (or tls.crt and "
-             "tls.key) in this directory; a standalone node needs only an ordinary server "
-             "certificate and its key; changed files are reloaded"},
-    {"server-certs-dir", OPTION_TEXT, FIELD(server_certs_dir), .fallback_help = "none",
-     .value_help = "DIR",
-     .help = "with certs-dir, a separate certificate for the SQL, gRPC and HTTP ports, from any "
-             "CA: tls.crt and tls.key, server.crt and server.key, or fullchain.pem and privkey.pem",
-     .exact_variable = true},
-    {"tls-mode", OPTION_CHOICE, FIELD(tls_mode), .choices = tls_modes, .fallback = "require",
-     .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
-             "in which a running cluster moves to TLS"},
-    {"admin-password-file", OPTION_TEXT, FIELD(admin_password_file), .fallback_help = "none",
-     .value_help = "FILE",
-     .help = "if the cluster has no users, create the user admin with the password in this file "
-             "before any client is served"},
-    {"reset-admin-password", OPTION_SWITCH, FIELD(reset_admin_password), .fallback = "false",
-     .help = "give the user admin the password in admin-password-file and all rights, even if "
-             "the cluster has users",
-     .flag_only = true},
-    {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
-     .help = "serve /metrics to anyone, even if the cluster has users"},
-    {"console", OPTION_CHOICE, FIELD(console), .choices = switch_states, .fallback = "on",
-     .help = "whether listen-http serves the web console and queries in SQL, InfluxQL and PromQL",
-     .exact_variable = true},
-    {"metrics-names", OPTION_CHOICE, FIELD(metrics_names), .choices = switch_states,
-     .fallback = "on", .exact_variable = true,
-     .help = "whether /metrics, which every user can read, names tables, views and slots"},
+    {"message-size-max", OPTION_SIZE, FIELD(message_size_max), .min = 64 * LIMIT_KIB,
+     .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB",
+     .help = "the maximum size of a client's request", .heading = "Limits and recovery"},
+    {"spill-size-max", OPTION_SIZE, FIELD(spill_size_max),
+     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "32GiB",
+     .help = "the disk space for sorts, groups and joins that exceed their memory, in all; 0 turns "
+             "spilling off"},
+    {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
+     .help = "how long a shutdown waits for open requests"},
     {"wal-segment-size", OPTION_SIZE, FIELD(wal_segment_size), .min = CONFIG_TEST_SEGMENT_SIZE_MIN,
      .max = LIMIT_SEGMENT_SIZE_MAX, .fallback = "16MiB",
      .help = "the size of one log segment, a power of two from 4MiB to 1GiB; fixed when the data "
              "directory is created"},
-    {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
-     .help = "the initial WAL level of a standalone node (byrl commits through the Raft log); the "
-             "setting ts.wal.wal_level changes it later"},
     {"recovery-mode", OPTION_CHOICE, FIELD(recovery_mode), .choices = wal_recovery_mode_names,
      .fallback_help = "the setting ts.wal.recovery_mode",
      .help = "how to recover a corrupt local WAL, for this start only"},
@@ -174,28 +200,6 @@ static const struct config_option options[] = {
      .forever = true, .fallback = "10s",
      .help = "after a power failure, how long the node waits for all other voters before it votes "
              "without them; or forever"},
-    {"message-size-max", OPTION_SIZE, FIELD(message_size_max), .min = 64 * LIMIT_KIB,
-     .max = LIMIT_MESSAGE_SIZE_MAX, .fallback = "4MiB",
-     .help = "the maximum size of a client's request"},
-    {"memory", OPTION_SIZE, FIELD(memory_size), .min = 64 * LIMIT_MIB,
-     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback_help = "that of the machine or cgroup",
-     .help = "the memory budget, which sizes the node's limits and caches", .exact_variable = true},
-    {"spill-size-max", OPTION_SIZE, FIELD(spill_size_max),
-     .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "32GiB",
-     .help = "the disk space for sorts, groups and joins that exceed their memory, in all; 0 turns "
-             "spilling off"},
-    {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
-     .help = "how long a shutdown waits for open requests"},
-    {"archive-dir", OPTION_TEXT, FIELD(archive_dir), .fallback_help = "none", .value_help = "DIR",
-     .help = "where this node stores archive files while it leads and archive_mode is on: a "
-             "directory, or s3://bucket/prefix"},
-    {"allow-archive-command", OPTION_SWITCH, FIELD(allow_archive_command), .fallback = "false",
-     .help = "run the setting archive_command in a shell; whoever can change settings can then "
-             "run any command as the node's user"},
-    {"log-level", OPTION_CHOICE, FIELD(log_level), .choices = log_levels, .fallback = "info",
-     .help = "the lowest level of log lines to print"},
-    {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",
-     .help = "the format of the log on standard error"},
     {"test-small-segments", OPTION_SWITCH, FIELD(test_small_segments), .fallback = "false",
      .help = "lets wal-segment-size go down to 64KiB", .hidden = true},
     {"test-sql-memory", OPTION_SIZE, FIELD(test_sql_memory), .min = LIMIT_MIB,
@@ -217,7 +221,8 @@ static const struct config_option options[] = {
     {"until", OPTION_NUMBER, FIELD(until), .min = 1, .max = UINT64_MAX, .fallback_help = "all",
      .help = "the last entry that salvage takes", .hidden = true, .flag_only = true},
     {"config", OPTION_TEXT, FIELD(file), .fallback_help = "none", .value_help = "FILE",
-     .help = "a TOML file that sets any of the options above", .flag_only = true},
+     .help = "a TOML file that sets any of the options above", .flag_only = true,
+     .heading = "Configuration file and help"},
     {"print-config", OPTION_SWITCH, FIELD(print_config), .fallback = "false",
      .help = "print every option with its value and source, and exit", .flag_only = true},
     {"version", OPTION_SWITCH, FIELD(version), .fallback = "false",

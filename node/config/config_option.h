@@ -34,8 +34,9 @@ struct config_option {
     /* Placeholder in the help, such as "HOST:PORT"; NULL: derived from 'kind'. */
     const char *value_help;
     const char *help;
-    bool forever; /* DURATION: "forever" is allowed, and held as UINT64_MAX */
-    bool hidden;  /* not in --help */
+    const char *heading; /* set in the first option of each group of --help */
+    bool forever;        /* DURATION: "forever" is allowed, and held as UINT64_MAX */
+    bool hidden;         /* not in --help */
     /* The option has no environment variable or TOML key, except that --config has a variable. */
     bool flag_only;
     /* An environment variable with a similar name is not reported as a typo. Set for options newer

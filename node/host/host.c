@@ -277,6 +277,7 @@ static enum err_code run_member(struct host *h, struct err *e)
     }
     struct member_host ops = host_loop_member_ops;
     ops.context = h;
+    h->announced = false;
     h->stopped = false;
     h->drained = false;
     h->stopping_ms = 0;

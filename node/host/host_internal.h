@@ -44,6 +44,7 @@ struct host {
     bool give_back_out;
     uint64_t give_back_ms;
     struct host_memory memory;
+    bool announced;       /* the event "ready" was logged */
     bool stopped;         /* the member has reported that it has stopped */
     bool drained;         /* the gRPC server has ended its calls */
     uint64_t stopping_ms; /* since when the shutdown has been waiting only for jobs; 0: it is not */
@@ -60,6 +61,9 @@ void host_loop_take_finished(void *context);
 
 /* Appends the metrics of the lanes and of the memory budget. */
 void host_metrics_put(void *host, struct buf *out);
+
+/* Logs the event "ready" when the readiness checks first pass. */
+void host_announce_if_ready(struct host *h);
 
 void host_loop_open_signals(struct host *h);
 /* From now on, the loop ticks the member. It stops when the member has stopped. */

@@ -318,6 +318,7 @@ static void on_timer(uv_timer_t *timer)
     watch_certificates(h);
     member_tick(h->member, now_ms(h));
     service_tick(h->service);
+    host_announce_if_ready(h);
     end_if_hung(h);
 }
 
