@@ -166,6 +166,10 @@ static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
         help_group(cli->commands, cli->command_count, w->text[0], cli->err);
         return CLI_USAGE;
     }
+    if (strcmp(w->text[0], "restore") == 0 || strcmp(w->text[0], "salvage") == 0) {
+        return cli_usage(cli, "'%s' is a command of the server; run 'tidemarkd %s'", w->text[0],
+                         w->text[0]);
+    }
     const char *word = w->text[group ? 1 : 0];
     char(*names)[SUGGESTION_WORD_SIZE_MAX] = mem_array(cli->command_count, sizeof *names);
     const char **words = mem_array(cli->command_count, sizeof *words);
@@ -311,6 +315,10 @@ static enum cli_exit find_and_run(struct cli *cli, int argc, char **argv,
     }
     struct words words = find_words(argc, argv);
     bool help = wants_help(argc, argv);
+    if (words.count > 0 && strcmp(words.text[0], "help") == 0) {
+        help = true;
+        words = find_words(argc - words.place[0], argv + words.place[0]);
+    }
     if (words.count == 0) {
         help_overview(cli->commands, cli->command_count, help ? world->out : world->err);
         return help ? CLI_OK : CLI_USAGE;

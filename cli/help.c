@@ -98,12 +98,54 @@ static void put_global_flags(FILE *out)
     }
 }
 
+/* The sections of the overview. Each lists the first words of its commands, between spaces. The last
+ * section takes the remaining commands. */
+static const struct {
+    const char *title, *words;
+} sections[] = {
+    {"Common commands", " status sql import export settings "},
+    {"Setup and users", " cluster cert user token "},
+    {"Databases, tables and rows", " db table scan delete tags "},
+    {"Backups", " backup archive "},
+    {"Running a cluster", " node upgrade checkpoint drill "},
+    {"Other systems and change streams", " influx prometheus mqtt rules changes slot "},
+    {"Diagnosis", " hash wal bench "},
+    {"Other commands", ""},
+};
+
+enum { SECTION_COUNT = sizeof sections / sizeof sections[0] };
+
+static const char examples[] = "Examples:\n"
+                               "  tidemark status --endpoints db1:7070,db2:7070,db3:7070\n"
+                               "  tidemark sql -e 'CREATE DATABASE plant'\n"
+                               "  tidemark import readings.csv --table plant.readings --create\n"
+                               "  tidemark backup backups --keep 7\n"
+                               "  tidemark cluster init production --hosts db1,db2,db3\n";
+
+static size_t section_of(const struct cli_command *c)
+{
+    char word[COMMAND_WIDTH];
+    (void)snprintf(word, sizeof word, " %.*s ", (int)strcspn(c->path, " "), c->path);
+    size_t section = 0;
+    while (section + 1 < SECTION_COUNT && strstr(sections[section].words, word) == NULL) {
+        section++;
+    }
+    return section;
+}
+
 void help_overview(const struct cli_command *commands, size_t count, FILE *out)
 {
-    (void)fprintf(out, "tidemark: the client of a Tidemark cluster\n\n"
-                       "  tidemark [FLAGS] COMMAND [ARGUMENTS]\n\nCommands:\n");
-    for (size_t i = 0; i < count; i++) {
-        put_command(out, &commands[i]);
+    (void)fprintf(out,
+                  "tidemark: the client of a Tidemark cluster\n\n"
+                  "  tidemark [FLAGS] COMMAND [ARGUMENTS]\n\n%s",
+                  examples);
+    for (size_t section = 0; section < SECTION_COUNT; section++) {
+        (void)fprintf(out, "\n%s:\n", sections[section].title);
+        for (size_t i = 0; i < count; i++) {
+            if (section_of(&commands[i]) == section) {
+                put_command(out, &commands[i]);
+            }
+        }
     }
     put_global_flags(out);
     (void)fprintf(out, "\n"
@@ -136,5 +178,6 @@ void help_command(const struct cli_command *command, FILE *out)
     for (size_t i = 0; i < command->flag_count; i++) {
         put_flag(out, &command->flags[i]);
     }
-    put_global_flags(out);
+    (void)fprintf(out, "\n'tidemark --help' lists the flags for every command, such as "
+                       "--endpoints, --user and --format.\n");
 }

@@ -6,14 +6,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/commands.h"
+#include "cli/command/setup_commands.h"
 #include "io/io_posix.h"
 #include "rpc/tls_context.h"
 #include "rpc/tls_issue.h"
 
-#define CA_KEY_FILE "ca.key"
-
-enum { CA_DAYS = 3650, PEM_SIZE_MAX = 1024 * 1024, PUBLIC_MODE = 0644, SECRET_MODE = 0600 };
+enum { PEM_SIZE_MAX = 1024 * 1024 };
 
 static bool exists(const char *dir, const char *name)
 {
@@ -30,10 +28,7 @@ static enum err_code read_pem(const char *dir, const char *name, struct buf *out
     return io_read_file(io_posix(), path, PEM_SIZE_MAX, out, e);
 }
 
-/* Writes a PEM file through a private temporary file, so that other users can never read a key and
- * a reloading node never sees a partial file. A replaced file keeps its owner, so that the node can
- * read a file that root has renewed. */
-static enum err_code write_pem(const char *dir, const char *name, const struct buf *text,
+enum err_code setup_write_file(const char *dir, const char *name, const struct buf *text,
                                mode_t mode, struct err *e)
 {
     char path[IO_PATH_MAX];
@@ -94,11 +89,12 @@ static enum err_code write_all(const struct creation *c, struct err *e)
     }
     bool good =
         (c->ca_dir != NULL ||
-         write_pem(c->dir, CA_KEY_FILE, &c->ca.key, SECRET_MODE, e) == ERR_OK) &&
+         setup_write_file(c->dir, CA_KEY_FILE, &c->ca.key, SECRET_MODE, e) == ERR_OK) &&
         (exists(c->dir, TLS_CA_FILE) ||
-         write_pem(c->dir, TLS_CA_FILE, &c->ca.certificate, PUBLIC_MODE, e) == ERR_OK) &&
-        write_pem(c->dir, c->key_file, &c->leaf.key, SECRET_MODE, e) == ERR_OK &&
-        write_pem(c->dir, c->certificate_file, &c->leaf.certificate, PUBLIC_MODE, e) == ERR_OK;
+         setup_write_file(c->dir, TLS_CA_FILE, &c->ca.certificate, PUBLIC_MODE, e) == ERR_OK) &&
+        setup_write_file(c->dir, c->key_file, &c->leaf.key, SECRET_MODE, e) == ERR_OK &&
+        setup_write_file(c->dir, c->certificate_file, &c->leaf.certificate, PUBLIC_MODE, e) ==
+            ERR_OK;
     return good ? io_sync_dir(io_posix(), c->dir, e) : e->code;
 }
 

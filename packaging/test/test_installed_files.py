@@ -63,11 +63,11 @@ class Installed(unittest.TestCase):
 
     def test_the_client_page_has_every_command_with_its_flags(self):
         sections = re.split(r"^   tidemark ", self.page_of("tidemark"), flags=re.MULTILINE)[1:]
-        listed = self.help_of("tidemark").split("Commands:")[1].split("\n\n")[0]
+        listed = self.help_of("tidemark").split("Common commands:")[1].split("\nFlags for")[0]
         commands = re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)\s", listed, re.MULTILINE)
         self.assertIn("table create", commands)
         self.assertEqual(len(sections), len(commands))
-        for command, section in zip(commands, sections):
+        for command, section in zip(sorted(commands), sorted(sections)):
             self.assertTrue(section.startswith(command), command)
             own = self.help_of("tidemark", *command.split()).rsplit("\n\n", 1)[0]
             for flag in re.findall(r"^  (--[\w-]+)", own, re.MULTILINE):
