@@ -43,14 +43,38 @@ class Analysts(fixture.ClientTest):
         for text in DUCKDB_ATTACH.split(";"):
             connection.execute(text)
         pages = {row[0]: row[1] for row in connection.execute(DUCKDB_TABLES) if row[1] is not None}
-        self.assertEqual(pages, dict.fromkeys(NAMES, 0))
+        self.assertEqual(set(pages), NAMES)
+        self.assertTrue(all(pages[name] > 0 for name in ("readings", "plain", "hyper")), pages)
         for name in NAMES:
             with connection.cursor().copy(f"""
 COPY (SELECT "ts", "temp", "host"::VARCHAR, NULL FROM "public"."{name}"
-      WHERE "host" COLLATE "C" > 'a' AND ("temp" < '0' AND "ts" IS DISTINCT FROM NULL) LIMIT 5)
+      WHERE ctid BETWEEN '(0,0)'::tid AND '(4294967295,0)'::tid
+      AND "host" COLLATE "C" > 'a' AND ("temp" < '0' AND "ts" IS DISTINCT FROM NULL) LIMIT 5)
 TO STDOUT (FORMAT "binary");""") as copy:
                 copy.set_types(["timestamptz", "float8", "text", "text"])
                 self.assertEqual(list(copy.rows()), [(fixture.at(0), -4.0, "b", None)], name)
+
+    def test_duckdb_counts_each_row_once_in_ranges_of_pages(self):
+        self.query("INSERT INTO plain SELECT plain.* FROM plain, generate_series(1, 100)")
+        connection = self.enterContext(psycopg.connect(self.dsn))
+        for name in NAMES:
+            count = 0
+            for low, high in (0, 1), (1, 2), (2, 4294967295):
+                with connection.cursor().copy(f"""
+COPY (SELECT NULL FROM "public"."{name}" WHERE ctid BETWEEN '({low},0)'::tid AND '({high},0)'::tid)
+TO STDOUT (FORMAT "binary");""") as copy:
+                    list(copy)
+                count += copy.cursor.rowcount
+            self.assertEqual(str(count), self.query(f"SELECT count(*) FROM {name}"), name)
+
+    def test_duckdb_learns_that_it_cannot_share_a_snapshot(self):
+        connection = self.enterContext(psycopg.connect(self.dsn, autocommit=True))
+        _, snapshot, receivers = connection.execute("""
+SELECT pg_is_in_recovery(), pg_export_snapshot(), (SELECT count(*) FROM pg_stat_wal_receiver)
+""").fetchone()
+        self.assertEqual(receivers, 1)
+        with self.assertRaises(psycopg.errors.FeatureNotSupported):
+            connection.execute(f"SET TRANSACTION SNAPSHOT '{snapshot}'")
 
     def test_metabase_samples_each_kind_of_table(self):
         for name in NAMES:

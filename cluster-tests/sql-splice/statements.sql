@@ -34,6 +34,7 @@ COPY logs (host, service, ts, message) FROM STDIN CSV HEADER
 COPY sites FROM STDIN (FORMAT binary)
 COPY mixed TO STDOUT (FORMAT csv, HEADER true, FORCE_QUOTE *)
 COPY metrics (host, ts, load) TO STDOUT WITH DELIMITER AS '|' NULL AS 'none'
+COPY (SELECT k, pg_export_snapshot() FROM mixed WHERE ctid BETWEEN '(0,0)'::tid AND '(1000,0)'::tid AND u8 > 0) TO STDOUT
 COPY (SELECT k, sum(u8) FROM mixed GROUP BY k) TO STDOUT (FORMAT binary)
 EXPORT INTO CSV "nodelocal://1/one" FROM TABLE mixed WITH column_name, chunk_rows = 5, delimiter = ';', nullas = 'none'
 EXPORT INTO CSV "nodelocal://1/two" FROM DATABASE other WITH meta_only

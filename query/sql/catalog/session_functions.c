@@ -229,6 +229,14 @@ static bool is_in_recovery(struct sql_call *call)
     return true;
 }
 
+/* Implements pg_export_snapshot(). DuckDB calls it before a large scan, and an error would abort
+ * its transaction. It ignores the result, because pg_stat_wal_receiver has a row. A client that
+ * relies on the snapshot gets an error from SET TRANSACTION SNAPSHOT. */
+static bool export_snapshot(struct sql_call *call)
+{
+    return sql_return_text(call, bytes_str("not-importable"));
+}
+
 static bool keywords(struct sql_call *call)
 {
     const char *word = sql_reserved_word(call->index);
@@ -286,6 +294,7 @@ static const struct sql_function functions[] = {
     {"pg_is_in_recovery", SQL_BOOL, {SQL_NONE}, is_in_recovery, .flags = SQL_USES_SESSION},
     {"pg_my_temp_schema", SQL_OID, {SQL_NONE}, .call = my_temp_schema},
     {"pg_is_other_temp_schema", SQL_BOOL, {SQL_OID}, return_variant, .variant = false},
+    {"pg_export_snapshot", SQL_TEXT, {SQL_NONE}, .call = export_snapshot},
 };
 
 const struct sql_function_set sql_session_functions = {functions, SQL_COUNT(functions)};

@@ -12,6 +12,8 @@
 #include "sql/describe/sql_describe.h"
 #include "tsdb/catalog/catalog.h"
 
+enum { BLOCK_SIZE = 8192 }; /* the unit of relpages */
+
 static void fill_database(struct sql_row *r)
 {
     const char *name = NULL;
@@ -46,11 +48,13 @@ static void fill_database_settings(struct sql_row *r)
     sql_role_add_settings(r);
 }
 
-/* Sets reltuples, as of the last checkpoint. relpages stays 0, because tables have no pages that a
- * ctid could address. Above 0, DuckDB would divide its scans by such pages. */
+/* Sets relpages and reltuples. Like PostgreSQL's statistics they lag: they are those of the last
+ * checkpoint. */
 static void set_storage(struct sql_row *r, const struct table *t)
 {
     struct sql_table_size stored = sql_table_size_on_disk(r->context, t);
+    uint64_t pages = (stored.size + BLOCK_SIZE - 1) / BLOCK_SIZE;
+    sql_row_integer(r, "relpages", pages < INT32_MAX ? (int64_t)pages : INT32_MAX);
     if (stored.row_count > 0) {
         sql_row_value(r, "reltuples", sql_real((double)(float)stored.row_count));
     }

@@ -5,6 +5,7 @@
 #include "csv/value_text.h"
 #include "sql/session/sql_account.h"
 #include "sql/statements/copy_statement.h"
+#include "sql/statements/page_ranges.h"
 
 enum option {
     FORCE_QUOTE = COPY_FORCE_QUOTE,
@@ -298,6 +299,9 @@ static void *parse_copy(struct sql_parser *p)
     }
     if (sql_accept(p, "(")) {
         copy->select = sql_parse_select(p);
+        if (!sql_failed(p->arena->context)) {
+            sql_settle_page_ranges(copy->select);
+        }
         sql_expect(p, ")");
     } else {
         copy->table = sql_parse_table_name(p);
