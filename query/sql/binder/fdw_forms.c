@@ -23,7 +23,7 @@ struct sql_expr *sql_bind_missing_tid(struct sql_binder *b, const struct sql_nod
                     "cannot name rows by ctid: only a scan of an ordinary table has that column");
         sql_hint(b->context,
                  "postgres_fdw must push the whole UPDATE or DELETE of a time-series table down. "
-                 "Replace joins, subqueries and functions such as now() with constants.");
+                 "Put expressions with now() into (SELECT ...), and replace joins with constants.");
     }
     return sql_bind_null(b, SQL_TID);
 }
