@@ -3,8 +3,9 @@
 
 table_kinds.py PROGRAMS [unittest options]
 
-A trial is a method that names its row. It runs once for each kind of table, in a database of its
+A trial is a method that names a feature. It runs once for each kind of table, in a database of its
 own. Where the manual says "yes", it must pass. Elsewhere Tidemark must refuse it as unsupported.
+The manual lists only the exceptions, so a trial without a row must pass on every kind.
 """
 
 import contextlib
@@ -40,7 +41,11 @@ def manual_cells():
             for line in page.split("## Features")[1].split("\n## ")[0].splitlines()
             if line.startswith("| ")]
     assert tuple(rows[0][1:]) == KINDS, rows[0]
-    return [(row[0], kind, answer) for row in rows[1:] for kind, answer in zip(KINDS, row[1:])]
+    # An ordinary table cannot have a materialized view.
+    answers = {feature: ("yes", "yes", "no" if "materialized view" in feature else "yes")
+               for feature in TRIALS}
+    answers.update((row[0], row[1:]) for row in rows[1:])
+    return [(feature, *cell) for feature, row in answers.items() for cell in zip(KINDS, row)]
 
 
 class Cells(unittest.TestCase):
@@ -313,7 +318,7 @@ if __name__ == "__main__":
         print("skipped: python3-psycopg or python3-grpcio is missing; scripts/setup installs them")
         sys.exit(SKIPPED)
     cells = manual_cells()
-    assert {feature for feature, _, _ in cells} == set(TRIALS), "the manual lacks a row"
+    assert {feature for feature, _, _ in cells} == set(TRIALS), "a row has no trial"
     for number, cell in enumerate(cells):
         add_test(number, *cell)
     unittest.main()
