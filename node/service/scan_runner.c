@@ -410,6 +410,9 @@ static void done_open(struct job *job)
     struct scan_runner *r = t->runner;
     r->opening_count--;
     set_state(t, SCAN_TASK_READY);
+    if (member_has_failed(t->call.member)) { /* the view may have half of a log entry */
+        (void)err_set(&t->err, ERR_UNAVAILABLE, "this node is stopping");
+    }
     if (job_succeeded(t)) {
         after_open(t);
     }

@@ -132,6 +132,14 @@ static void hand_over_view(struct sql_channel *c)
 static void done_pin(struct job *job)
 {
     struct sql_channel *c = job->context;
+    struct member *m = c->gateway->member;
+    if (member_has_failed(m)) { /* the job before may have failed in the middle of an entry */
+        tsdb_view_unpin(c->request->view);
+        c->request->view = NULL;
+        member_view_closed(m);
+        answer(c, ERR_UNAVAILABLE, "this node is stopping");
+        return;
+    }
     publish(c->gateway);
     hand_over_view(c);
 }

@@ -243,14 +243,20 @@ static void retire(struct tsdb *db, const struct order *o)
     ended->weaken = db->weaken;
     db->has_ended = true;
     take_files(db, o, ended, &all);
-    size_t count = take_series(db, o, positions, &all);
-    make_images(db->versions.current, o->table, &all, ended);
-    log_info(db->log, "tsdb", "series-retired",
-             "index=%" PRIu64 " table=%" PRIu64 " retired=%zu rewritten=%zu",
-             tsdb_applied_index(db), o->table->id, count, all.count - count);
-    put_edit(db, o->table,
-             &(struct series_edit){
-                 .removed = positions, .removed_count = count, .activates = true, .ended = ended});
+    if (db->ended_failure.code == ERR_OK) {
+        size_t count = take_series(db, o, positions, &all);
+        make_images(db->versions.current, o->table, &all, ended);
+        log_info(db->log, "tsdb", "series-retired",
+                 "index=%" PRIu64 " table=%" PRIu64 " retired=%zu rewritten=%zu",
+                 tsdb_applied_index(db), o->table->id, count, all.count - count);
+        put_edit(
+            db, o->table,
+            &(struct series_edit){
+                .removed = positions, .removed_count = count, .activates = true, .ended = ended});
+    } else {
+        /* The node will stop. Until then, no reader may miss the unread series (rule Y2). */
+        ended_set_close(ended);
+    }
     mem_free(positions);
     mem_free(all.items);
     arena_deinit(&all.arena);

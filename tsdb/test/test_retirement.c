@@ -145,6 +145,27 @@ TEST(retirement, one_series_wakes_and_one_retires_in_the_same_series_file)
     fixture_close(&f);
 }
 
+TEST(retirement, y2_a_read_that_fails_during_a_rewrite_hides_no_series)
+{
+    size_t stop_count = 0;
+    enum err_code code = ERR_IO;
+    for (uint64_t calls = 0; code != ERR_OK && calls < 100; calls++) {
+        struct fixture f = open_ended(4, 0);
+        EXPECT_OK(put_hosts(&f, 4, 8, 10));
+        EXPECT_OK(checkpoint(&f, NULL));
+        struct buf body = make_retirement(&f);
+        fake_disk_stop_after(f.disk, calls);
+        code = apply_body(&f, COMMAND_CHECKPOINT, buf_bytes(&body));
+        stop_count += f.db->ended_failure.code != ERR_OK ? 1 : 0;
+        fake_disk_clear_faults(f.disk);
+        EXPECT_UINT(count_all(&f), 8);
+        buf_deinit(&body);
+        fixture_close(&f);
+    }
+    EXPECT_OK(code);
+    EXPECT(stop_count > 0);
+}
+
 TEST(retirement, an_expired_file_goes_unread_and_a_longer_retention_uncovers_nothing)
 {
     for (unsigned drops = 0; drops < 2; drops++) {
