@@ -5,6 +5,7 @@ compare.py PROGRAMS Random   generated statements over generated rows
 compare.py PROGRAMS Joins    generated joins and subqueries, with the rewrites on and off
 compare.py PROGRAMS Reports  generated WITH queries, star joins and grouping sets, likewise
 compare.py PROGRAMS Ranges   generated joins and subqueries on ranges
+compare.py PROGRAMS Matches  the same on equalities below OR, in lists and in arrays
 compare.py PROGRAMS Listed   the statements in statements/
 compare.py PROGRAMS Scans    generated window frames, text filters and products
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
@@ -38,6 +39,7 @@ except ModuleNotFoundError as missing:
     print(f"skipped: {missing}; scripts/setup installs it")
     sys.exit(0)
 import join_trees  # noqa: E402
+import match_joins  # noqa: E402
 import modes  # noqa: E402
 import postgres  # noqa: E402
 import range_joins  # noqa: E402
@@ -227,13 +229,14 @@ class Reports(Comparison):
 class Ranges(Comparison):
     switch = "query_rewrites"
     positions = ("on",)  # Joins covers the nested loops
+    subject = range_joins
 
     def test_generated_range_joins_have_the_same_answers(self):
         seen = collections.Counter()
-        for seed in seeds_of("Ranges", 300, 50000):
+        for seed in seeds_of(type(self).__name__, 300, 50000):
             self.enter_mode(modes.mode_of(seed, MODE))
             self.on_both(f"SET TIME ZONE '{'Europe/Berlin' if seed % 2 else 'UTC'}'")
-            generator = range_joins.Generator(random.Random(seed), seed)
+            generator = self.subject.Generator(random.Random(seed), seed)
             for own, other in generator.definitions():
                 self.own.execute(own)
                 self.other.execute(other)
@@ -241,13 +244,17 @@ class Ranges(Comparison):
                 text = generator.query()
                 self.compare(f"seed {seed}", text, False)
                 plan = answers.ask(self.own, f"EXPLAIN {answers.dialect(text, postgres=False)}")
-                seen.update(step for step in range_joins.STEPS if step in str(plan.rows))
+                seen.update(step for step in self.subject.STEPS if step in str(plan.rows))
         print(f"plans with these steps: {dict(seen)}")
         self.check_differences()
         self.assertEqual(self.outcomes["errors"], 0)
         self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
         if self.outcomes.total() > STATEMENTS_PER_SEED:
-            self.assertEqual(set(seen), set(range_joins.STEPS))
+            self.assertEqual(set(seen), set(self.subject.STEPS))
+
+
+class Matches(Ranges):
+    subject = match_joins
 
 
 class Listed(Comparison):

@@ -423,7 +423,8 @@ void sql_cursor_close(struct sql_cursor *cursor)
         return;
     }
     sql_operator_close(cursor->root);
-    for (uint32_t i = 0; i < cursor->run.program->site_count; i++) {
+    const struct sql_program *program = cursor->run.program;
+    for (uint32_t i = 0; i < program->site_count + program->plan_count; i++) {
         const struct sql_site *site = &cursor->run.states[i].site;
         if (site->release != NULL) {
             site->release(site->cache);

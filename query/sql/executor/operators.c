@@ -2,7 +2,7 @@
 /* Opens, pulls and closes operators, and provides the helpers that they share. */
 #include "base/mem.h"
 #include "io/io.h"
-#include "sql/executor/executor.h"
+#include "sql/executor/repeated_scan.h"
 
 static const struct sql_operator_type *const types[SQL_PLAN_KIND_END] = {
     [SQL_PLAN_SCAN] = &sql_scan_operator,         [SQL_PLAN_VIRTUAL] = &sql_virtual_operator,
@@ -22,6 +22,9 @@ static const struct sql_operator_type *type_of(const struct sql_plan *plan)
 {
     if (plan->scan.rollup.states != NULL && plan->scan.rollup.states->is_stored) {
         return &sql_stored_states_operator;
+    }
+    if (plan->kind == SQL_PLAN_SUPPLIED && plan->scan.table != NULL) {
+        return &sql_repeated_scan_operator;
     }
     if (plan->merge.is_used) {
         return &sql_merge_join_operator;
@@ -49,7 +52,9 @@ void sql_run_init(struct sql_run *run, struct sql_context *c, const struct sql_p
     run->columns = sql_new(&run->arena, program->infos.count, sizeof *run->columns);
     run->shapes = sql_new(&run->arena, program->infos.count, sizeof *run->shapes);
     run->slots = sql_new(&run->arena, program->slot_count, sizeof *run->slots);
-    run->states = sql_new(&run->arena, program->site_count, sizeof *run->states);
+    /* The states of the expressions are followed by one for each node (repeated_scan.c). */
+    run->states =
+        sql_new(&run->arena, program->site_count + program->plan_count, sizeof *run->states);
     run->counts = sql_new(&run->arena, program->plan_count, sizeof *run->counts);
     run->notices = sql_new(&run->arena, program->plan_count, sizeof *run->notices);
     run->stores = sql_new(&run->arena, program->shared_count, sizeof(void *));
@@ -116,7 +121,7 @@ size_t sql_pull(struct sql_operator *op)
 size_t sql_pull_left_for(struct sql_operator *op, size_t wanted)
 {
     if (op->left == NULL) {
-        op->left = sql_operator_open(op->run, op->plan->left);
+        op->left = sql_operator_open(op->run, sql_plan_for_run(op->run, op->plan->left));
     }
     op->left->wanted = wanted;
     return sql_pull(op->left);
@@ -130,7 +135,7 @@ size_t sql_pull_left(struct sql_operator *op)
 size_t sql_pull_right(struct sql_operator *op)
 {
     if (op->right == NULL) {
-        op->right = sql_operator_open(op->run, op->plan->right);
+        op->right = sql_operator_open(op->run, sql_plan_for_run(op->run, op->plan->right));
     }
     op->right->wanted = sql_wanted_of_input(op);
     return sql_pull(op->right);

@@ -130,6 +130,43 @@ static enum truth search_items(const struct sql_expr *e, const struct hashed_ite
     return is_found == (e->kind == SQL_EXPR_ANY) ? YES : NO;
 }
 
+/* The least item, the greatest item and a null decide every comparison but membership. Returns only
+ * those items of an uncorrelated subquery, and any other array as it is. */
+static const struct sql_array *deciding_items(struct sql_operator *op, const struct sql_expr *e,
+                                              const struct sql_array *array)
+{
+    enum { LEAST, GREATEST, UNKNOWN, DECIDING_COUNT };
+    struct sql_site *site = &op->run->states[e->id].site;
+    if (e->function != NULL || is_membership(e) || array->count < SEARCH_COUNT_MIN ||
+        array->element == SQL_RECORD || (sql_expr_at(e->args, 1)->traits & SQL_VARIES) != 0 ||
+        sql_expr_at(e->args, 1)->kind != SQL_EXPR_SUBQUERY || op->run->program->has_effects) {
+        return array;
+    }
+    if (site->cache != NULL) {
+        return site->cache;
+    }
+    struct sql_arena *a = &op->run->arena;
+    union sql_value *values = sql_new(a, DECIDING_COUNT, sizeof *values);
+    uint8_t *nulls = memset(sql_take(a, DECIDING_COUNT), 1, DECIDING_COUNT);
+    struct sql_array few = {
+        .element = array->element, .count = UNKNOWN, .values = values, .nulls = nulls};
+    for (size_t i = 0; i < array->count; i++) {
+        union sql_value item = array->values[i];
+        if (array->nulls[i] != 0) {
+            few.count = DECIDING_COUNT;
+        } else if (nulls[LEAST] != 0) {
+            values[LEAST] = values[GREATEST] = item;
+            nulls[LEAST] = nulls[GREATEST] = 0;
+        } else if (sql_compare(few.element, item, values[LEAST]) < 0) {
+            values[LEAST] = item;
+        } else if (sql_compare(few.element, item, values[GREATEST]) > 0) {
+            values[GREATEST] = item;
+        }
+    }
+    site->cache = memcpy(sql_take(a, sizeof few), &few, sizeof few);
+    return site->cache;
+}
+
 static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
                          struct sql_invocation *v, struct sql_datum left, struct sql_datum array)
 {
@@ -143,7 +180,7 @@ static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
     const struct hashed_items *hashed =
         left.null || has_null_field(items->element, left.value) ? NULL : hash_items(op, e, items);
     return hashed != NULL ? search_items(e, hashed, left.value, items)
-                          : scan_items(e, v, left, items);
+                          : scan_items(e, v, left, deciding_items(op, e, items));
 }
 
 /* --- IN and NOT IN with a short list of integers or texts --- */

@@ -3,7 +3,7 @@
  *
  * Outer rows often repeat their arguments, such as a tag. A small cache keeps recent results. */
 #include "sql/core/sql_guard.h"
-#include "sql/executor/executor.h"
+#include "sql/executor/repeated_scan.h"
 
 enum { CACHE_ENTRY_COUNT = 4096, CACHE_SIZE_MAX = 4 * 1024 * 1024 };
 
@@ -59,7 +59,7 @@ static void close_root(void *root)
 
 static struct sql_datum run_subquery(struct sql_operator *op, const struct sql_subquery *q)
 {
-    struct sql_operator *root = sql_operator_open(op->run, q->plan);
+    struct sql_operator *root = sql_operator_open(op->run, sql_plan_for_run(op->run, q->plan));
     struct sql_undo undo = {.release = close_root, .object = root};
     sql_undo_push(&undo);
     struct sql_datum datum = {0};

@@ -2,6 +2,7 @@
 /* The hash join. One input, the build side, is stored, with the rows of each key in a chain;
  * without keys there is one chain. The rows of the other input, the probe side, look up their
  * partners. If the join also has inequalities, a range index replaces long chains (range_index.h).
+ * If it has equalities that cannot be keys, as below an OR, a match index does (match_index.h).
  *
  * The plan may name the input that it expects to be smaller, which is read first. An estimate can
  * be wrong, so if that input goes on for long, the join reads both in turn. The one that ends first
@@ -20,6 +21,7 @@
 #include "sql/executor/join/joins.h"
 #include "sql/executor/join/key_ranks.h"
 #include "sql/executor/join/range_index.h"
+#include "sql/executor/match_index.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
@@ -60,6 +62,7 @@ struct join {
     bool is_borrowed;       /* the build side belongs to another operator (sql_slices.h) */
     struct matches build_matches;
     struct sql_range_index *index; /* in 'links'; used instead of the chains unless it is NULL */
+    const struct sql_match_index *match_index; /* in 'links'; may be NULL */
 
     struct matches probe_matches; /* for the current probe batch */
     uint32_t *numbers;            /* key number of each row of the probe batch */
@@ -67,6 +70,7 @@ struct join {
     uint32_t row;                 /* next probe row to pair */
     uint32_t next; /* next build row for 'row'; SQL_NO_ROW: its chain is not started */
     struct sql_range_search search;
+    struct sql_match_search *match_search; /* replaces the chains for this batch; may be NULL */
     bool probe_ended;
     struct sql_pairs pairs;
 
@@ -143,6 +147,11 @@ static size_t number_keys(struct join *j)
     return j->keys.keys.count;
 }
 
+static bool tests_build_side(const struct join *j)
+{
+    return j->op.plan->test != SQL_TEST_NONE && j->probe->is_right;
+}
+
 static void link_rows(struct join *j)
 {
     struct sql_join_input *build = j->build;
@@ -150,7 +159,10 @@ static void link_rows(struct join *j)
     j->chain = sql_new(&j->links, count, sizeof *j->chain);
     j->key_count = number_keys(j);
     j->is_unique = j->key_count == count;
-    j->index = sql_range_index_build(&j->links, build, j->chain, j->key_count);
+    j->match_index = sql_join_index_matches(&j->links, build, j->chain, j->key_count);
+    if (j->match_index == NULL) {
+        j->index = sql_range_index_build(&j->links, build, j->chain, j->key_count);
+    }
     if (!j->is_unique && j->index == NULL && !sql_failed(j->op.run->context)) {
         size_t size = j->key_count * sizeof *j->heads;
         j->heads = memset(sql_take(&j->links, size), 0xff, size);
@@ -172,6 +184,7 @@ static void forget_build_side(struct join *j)
     j->build_matches = (struct matches){0};
     j->ranks = (struct sql_key_ranks){0};
     j->index = NULL;
+    j->match_index = NULL;
     sql_key_table_deinit(&j->keys);
     sql_arena_deinit(&j->links);
     sql_join_forget(j->build);
@@ -410,6 +423,7 @@ static void look_up_batch(struct join *j)
     if (j->index != NULL && !sql_failed(a->context)) {
         j->search = sql_range_search_batch(j->index, in, j->numbers, j->has_one_key);
     }
+    j->match_search = sql_join_search_matches(j->match_index, in);
 }
 
 static void load_probe(struct join *j)
@@ -499,6 +513,28 @@ static void pair_tested_build(struct join *j, struct sql_pairs *p)
     }
 }
 
+/* Lists the candidates of the match index. A test stops early, as in pair_tested_probe(). */
+static void pair_with_matches(struct join *j, struct sql_pairs *p)
+{
+    bool is_test = j->op.plan->test != SQL_TEST_NONE;
+    for (; j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS; j->row++) {
+        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
+        bool begins = j->next == SQL_NO_ROW;
+        size_t end = sql_batch_size(begins && is_test ? p->count + FIRST_TRIES : SIZE_MAX);
+        if (key == SQL_NO_ROW || (is_test && is_matched(&j->probe_matches, j->row))) {
+            j->next = SQL_NO_ROW;
+        } else if (begins) {
+            j->next = sql_match_first(j->match_search, j->row, key);
+        }
+        for (; j->next != SQL_NO_ROW && p->count < end; j->next = sql_match_next(j->match_search)) {
+            sql_pairs_add(p, j->row, j->next);
+        }
+        if (j->next != SQL_NO_ROW) {
+            return;
+        }
+    }
+}
+
 static struct sql_stored_side stored_side(const struct join *j)
 {
     return (struct sql_stored_side){j->build, &j->build->rows};
@@ -536,6 +572,8 @@ static void find_pairs(struct join *j, struct sql_pairs *p)
 {
     if (j->index != NULL) {
         pair_in_range(j, p);
+    } else if (j->match_search != NULL) {
+        pair_with_matches(j, p);
     } else if (j->is_unique) {
         pair_with_unique(j, p);
     } else if (j->op.plan->test == SQL_TEST_NONE) {
@@ -598,11 +636,6 @@ static void pad(struct join *j, bool is_probe, struct sql_pairs *p)
 
 /* --- parallel probing for semi, anti and mark joins; each thread records its own matches --- */
 
-static bool tests_build_side(const struct join *j)
-{
-    return j->op.plan->test != SQL_TEST_NONE && j->probe->is_right;
-}
-
 static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy)
 {
     const struct join *own = (const struct join *)op;
@@ -618,6 +651,7 @@ static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy
     j->heads = own->heads;
     j->chain = own->chain;
     j->index = own->index;
+    j->match_index = own->match_index;
     j->is_unique = own->is_unique;
 }
 

@@ -148,6 +148,14 @@ const struct sql_vector *sql_join_stored_batch(struct sql_join_input *in, size_t
     return batch;
 }
 
+void sql_join_emit_batch(struct sql_join_input *in, const struct sql_vector *batch, size_t count)
+{
+    for (uint32_t i = in->key_count; i < in->values.count; i++) {
+        const struct sql_expr *column = in->values.items[i];
+        sql_emit(in->join, column, batch[i], column->type, count);
+    }
+}
+
 void sql_join_take_pulled(struct sql_join_input *in, size_t count)
 {
     sql_arena_reset(&in->evaluator.scratch);

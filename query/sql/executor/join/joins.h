@@ -66,6 +66,8 @@ void sql_join_store_copy(struct sql_join_input *in, struct sql_join_input *copy)
 bool sql_join_advance(struct sql_join_input *in);
 /* Returns the stored rows from 'first' on. It frees the current batch. */
 const struct sql_vector *sql_join_stored_batch(struct sql_join_input *in, size_t first);
+/* Makes the columns of a batch of this input readable for expressions. */
+void sql_join_emit_batch(struct sql_join_input *in, const struct sql_vector *batch, size_t count);
 /* Frees the stored rows. */
 void sql_join_forget(struct sql_join_input *in);
 /* Reads and stores the input while it is small. If it ends, publishes its distinct keys to the
@@ -79,6 +81,16 @@ void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, u
 /* Publishes the keys of 'in' to the key filters below the join's other input. All rows of 'in' must
  * be stored. */
 void sql_join_publish_sets(struct sql_join_input *in);
+
+/* --- join_matches.c; see match_index.h --- */
+
+/* Indexes the stored rows, whose key numbers are 'keys'. Returns NULL if no index applies. */
+const struct sql_match_index *sql_join_index_matches(struct sql_arena *a,
+                                                     struct sql_join_input *build,
+                                                     const uint32_t *keys, size_t key_count);
+/* Returns the search for the current batch. Returns NULL if 'x' is NULL or cannot serve it. */
+struct sql_match_search *sql_join_search_matches(const struct sql_match_index *x,
+                                                 struct sql_join_input *probe);
 
 /* --- join_pairs.c --- */
 

@@ -3,6 +3,7 @@
 #include "sql/executor/join/range_codes.h"
 
 #include "sql/executor/sort/sort_keys.h"
+#include "sql/executor/trial.h"
 
 static size_t side_of(const struct sql_join_input *in)
 {
@@ -11,42 +12,12 @@ static size_t side_of(const struct sql_join_input *in)
 
 /* --- values --- */
 
-/* A call that has failed may have left a wrong result in its caches. */
-static void forget_caches(struct sql_run *run, const struct sql_expr *e)
-{
-    if (e->kind >= SQL_EXPR_CALL && !run->states[e->id].known) {
-        run->states[e->id] = (struct sql_expr_state){0};
-    }
-    for (uint32_t i = 0; i < e->args.count; i++) {
-        forget_caches(run, e->args.items[i]);
-    }
-}
-
-/* Evaluates the input's value of a bound for a batch. Returns false if that fails. A data exception
- * is then withdrawn: the join's conditions raise it again if a pair needs the value. */
+/* Evaluates the input's value of a bound for a batch. Returns false if that fails. */
 static bool try_values(const struct sql_range_bound *bound, struct sql_join_input *in,
                        const struct sql_vector *batch, size_t count, struct sql_vector *out)
 {
-    struct sql_context *c = in->join->run->context;
-    const struct sql_expr *e = bound->values[side_of(in)];
-    if (!sql_continue(c)) {
-        return false;
-    }
-    for (uint32_t i = in->key_count; i < in->values.count; i++) {
-        const struct sql_expr *column = in->values.items[i];
-        sql_emit(in->join, column, batch[i], column->type, count);
-    }
-    *out = sql_eval(&in->evaluator, e, sql_all_rows(count));
-    if (!sql_failed(c)) {
-        return true;
-    }
-    /* The first two characters of an SQLSTATE are its class. */
-    bool is_data_exception = strncmp(c->error.state, SQLSTATE_DIVISION_BY_ZERO, 2) == 0;
-    if (is_data_exception && (e->traits & SQL_HAS_SUBQUERY) == 0) {
-        c->error = (struct sql_error){0};
-        forget_caches(in->join->run, e);
-    }
-    return false;
+    sql_join_emit_batch(in, batch, count);
+    return sql_try_eval(&in->evaluator, bound->values[side_of(in)], count, out);
 }
 
 /* --- ranks --- */

@@ -135,6 +135,12 @@ static uint8_t find_nearest(const struct batcher *b, const struct sql_range *ran
     return facing_count == 1 ? direction : 0;
 }
 
+static bool may_read_history(const struct sql_plan *plan)
+{
+    return plan != NULL && (plan->scan.history.has_levels || plan->kind == SQL_PLAN_SHARED ||
+                            may_read_history(plan->left) || may_read_history(plan->right));
+}
+
 static bool should_join(struct batcher *b, const struct sql_outer_input *outer,
                         struct sql_plan *plan)
 {
@@ -144,7 +150,8 @@ static bool should_join(struct batcher *b, const struct sql_outer_input *outer,
         b->failed |= sql_expr_at(b->subquery.args, i)->kind != SQL_EXPR_COLUMN;
     }
     /* A scan answers from history only if it has the aggregates and the bounds of the time. */
-    if (b->failed || !find_core(b, plan, &lifted) || (p->has_history && b->has_aggregate) ||
+    if (b->failed || !find_core(b, plan, &lifted) ||
+        (p->has_history && b->has_aggregate && may_read_history(plan)) ||
         sql_may_fail_outside_pairs(&b->subquery, b->has_limit ? plan : b->core) ||
         (outer->is_guarded && sql_plan_may_fail(plan, SQL_OVERFLOWS_INNER))) {
         return false;
