@@ -40,7 +40,7 @@ x-shard-a: &shard-a
   environment:
     <<: *environment
     TIDEMARK_PEERS: a1:7071,a2:7071,a3:7071
-    TIDEMARK_THANOS_LABELS: shard=a
+    TIDEMARK_THANOS_LABELS: tidemark_shard=a
 
 x-shard-b: &shard-b
   <<: *node
@@ -50,7 +50,7 @@ x-shard-b: &shard-b
   environment:
     <<: *environment
     TIDEMARK_PEERS: b1:7071,b2:7071,b3:7071
-    TIDEMARK_THANOS_LABELS: shard=b
+    TIDEMARK_THANOS_LABELS: tidemark_shard=b
 
 services:
   a1:

@@ -44,7 +44,7 @@ class Containers(unittest.TestCase):
                        query={"query": text})
 
     def await_new_samples(self):
-        text = f"count by (shard) (timestamp(up) > {time.time()})"
+        text = f"count by (tidemark_shard) (timestamp(up) > {time.time()})"
 
         def has_all_targets():
             with contextlib.suppress(OSError):
