@@ -57,6 +57,16 @@ bool run_reader_compares_texts(const struct scan_request *r)
     return false;
 }
 
+/* Whether a scan is probably an export. Caching its texts would take far more than VALUE_SIZE. */
+static bool reads_whole_rows_with_texts(const struct scan_request *r)
+{
+    bool has_text = false;
+    for (size_t i = 0; i < r->table->column_count; i++) {
+        has_text |= value_is_long(r->table->columns[i].type);
+    }
+    return has_text && r->read_count > 1 && r->read_count + 1 == r->table->column_count;
+}
+
 /* Whether cached columns are faster than large blocks. The statistics of a block often answer an
  * aggregate or a filter on numbers, but never a comparison of texts. */
 static bool beats_blocks(const struct scan_request *r)
@@ -66,7 +76,8 @@ static bool beats_blocks(const struct scan_request *r)
     }
     return r->aggregate_count == 0 && r->order == SCAN_BY_SERIES &&
            (table_traits(r->table)->keeps_equal_times ||
-            (r->predicate_count == 0 && r->read_count <= FEW_COLUMNS));
+            (r->predicate_count == 0 && r->read_count <= FEW_COLUMNS &&
+             !reads_whole_rows_with_texts(r)));
 }
 
 /* Returns whether the request should use the column cache. Small blocks benefit from being read
