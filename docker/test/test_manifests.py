@@ -154,6 +154,7 @@ class Kubernetes(unittest.TestCase):
     def test_the_ports_are_those_that_the_node_listens_on(self):
         listening = {name.replace("listen-", "").replace("client", "grpc"): value
                      for name, value in options_of("tidemark-0").items() if "listen-" in name}
+        self.assertEqual(listening.pop("thanos"), "off")
         self.assertEqual(listening, {name: f"0.0.0.0:{port}" for name, port in PORTS.items()})
         for service in (each for each in OBJECTS if each["kind"] == "Service"):
             for port in service["spec"]["ports"]:
