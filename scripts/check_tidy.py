@@ -89,7 +89,8 @@ def changed_sources(tree, commands):
 def default_base(tree):
     """Where the work left main. A clean checkout of main has no such point, and any number of
     commits may have been merged at once: it takes the last day's, because the nightly run has
-    read the rest. Returns "" if the history does not go back that far."""
+    read the rest, or only those after scripts/passed.txt.
+    Returns "" if the history does not go back that far."""
     def git(*arguments):
         return (tree.git(*arguments) or "").strip()
 
@@ -97,8 +98,10 @@ def default_base(tree):
     if left and (left != git("rev-parse", "HEAD") or git("status", "--porcelain", "*.[ch]")):
         return left
     committed = git("log", "-1", "--format=%ct")
-    return committed and git("rev-list", "-1", "--first-parent",
-                             f"--min-age={int(committed) - DAY_SECONDS}", "HEAD")
+    day_old = committed and git("rev-list", "-1", "--first-parent",
+                                f"--min-age={int(committed) - DAY_SECONDS}", "HEAD")
+    passed = git("show", "HEAD:scripts/passed.txt").rpartition("\n")[2]
+    return passed if day_old and passed in git("rev-list", f"{day_old}..HEAD").split() else day_old
 
 
 def tidy_one(tree, command, path, passed, deadline):
