@@ -14,7 +14,7 @@ import metrics_queries
 import shard_nodes
 from metrics_load import HEADERS, Requests, record
 from nodes import Failure
-from peers import go_peer, memory_of, processor_seconds
+from peers import forget_peak, go_peer, memory_of, processor_seconds
 from report import Report, run, value_of
 from shard_nodes import API, MODES, Server, Shard
 
@@ -99,6 +99,8 @@ def measure(programs: str, load: Requests, count: int) -> Figures:
             figures |= measure_queries(shards, nodes, load, mode)
         figures["peak memory, a shard", "MiB"] = statistics.fmean(
             memory_of(node.pid) for node in nodes) / 2**20
+        figures["memory after the queries, a shard", "MiB"] = statistics.fmean(
+            forget_peak(node.pid) for node in nodes) / 2**20
         stored = [stored_samples(node, load) for node in nodes]
     if sum(stored) != load.values:
         raise Failure(f"the shards have {stored} of {load.values} samples")
