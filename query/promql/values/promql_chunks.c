@@ -115,7 +115,9 @@ static inline void put_float(struct bits *b, struct floats *f, double value)
         put_bits(b, leading, LEADING_WIDTH);
         put_bits(b, length, LENGTH_WIDTH); /* 0 stands for 64 */
     }
-    put_bits(b, change >> (64 - f->leading - f->length), f->length);
+    unsigned trailing = 64 - f->leading - f->length;
+    CHECK(trailing < 64);
+    put_bits(b, change >> trailing, f->length);
 }
 
 /* The first time, the first distance, or the change of the distance. */

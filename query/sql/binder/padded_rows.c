@@ -75,7 +75,7 @@ void sql_pass_markers(struct sql_binder *b, struct sql_plan *plan)
     if (plan->right == NULL || plan->kind == SQL_PLAN_JOIN) {
         take_markers(b, plan, plan->left);
     }
-    if (plan->kind == SQL_PLAN_JOIN) {
+    if (plan->kind == SQL_PLAN_JOIN && plan->right != NULL) {
         take_markers(b, plan, plan->right);
     }
 }

@@ -20,8 +20,9 @@ TEST(target_windows, changes_with_subqueries_on_their_own_table_name_series_by_i
         "DELETE FROM @ WHERE host IN (SELECT host FROM @ ORDER BY host DESC, ts LIMIT 70)",
         "DELETE FROM @ x WHERE NOT EXISTS (SELECT FROM @ y WHERE y.host = x.host AND v < 9)",
         "DELETE FROM @ WHERE ts < (SELECT max(ts) FROM @)",
-        "WITH o AS MATERIALIZED (SELECT host, last(v, ts) n FROM @ GROUP BY 1) DELETE FROM @ WHERE "
-        "host IN (SELECT host FROM o WHERE n > 5)",
+        ("WITH o AS MATERIALIZED (SELECT host, last(v, ts) n FROM @ GROUP BY 1) DELETE FROM @ "
+         "WHERE "
+         "host IN (SELECT host FROM o WHERE n > 5)"),
         "UPDATE @ x SET site = (SELECT v::text FROM @ y WHERE y.host = x.host ORDER BY ts LIMIT 1)",
         "UPDATE @ SET site = 'x' WHERE site IN (SELECT min(site) FROM @)",
     };
