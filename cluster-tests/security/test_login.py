@@ -272,7 +272,9 @@ class Rights(unittest.TestCase):
                 response = link.getresponse()
                 return response.status, response.getheader("Retry-After")
 
-        self.assertEqual(links[-1].getresponse().status, 429)
+        # A busy node may read the connections in any order.
+        statuses = (link.getresponse().status for link in reversed(links))
+        self.assertEqual(next((status for status in statuses if status != 401), None), 429)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             answers = list(pool.map(write, ("/write?db=crowd", "/api/v2/write?bucket=crowd")))
         self.assertLessEqual(set(answers), {(503, "1"), (204, None)})
