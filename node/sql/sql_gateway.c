@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/access/access_gate.h"
+#include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/locks/member_locks.h"
 #include "node/member/member_current.h"
 #include "node/member/tier/member_tier.h"
@@ -300,7 +301,7 @@ static void ask(struct sql_channel *c)
         member_checkpoint_at_leader(m, &c->member_request);
         break;
     case SQL_REQUEST_CHECKPOINTED: {
-        bool durable = member_status(m).checkpoint_index >= r->index_min;
+        bool durable = member_checkpoint_complete_index(m) >= r->index_min;
         answer(c, durable ? ERR_OK : ERR_UNAVAILABLE, "this node is still writing the checkpoint");
         break;
     }

@@ -412,6 +412,7 @@ void member_checkpoint_frozen(struct member *m)
 {
     CHECK(!m->checkpointer.running);
     m->checkpointer.running = true;
+    m->checkpointer.index_complete = member_control(m)->checkpoint_index;
     member_truncate_pending(m);
     m->checkpointer.started_ms = m->now_ms;
     count_checkpoint(m);
@@ -520,6 +521,12 @@ void member_checkpoint_tick(struct member *m)
 bool member_checkpoint_is_running(const struct member *m)
 {
     return m->checkpointer.running;
+}
+
+uint64_t member_checkpoint_complete_index(const struct member *m)
+{
+    return m->checkpointer.running ? m->checkpointer.index_complete
+                                   : member_control(m)->checkpoint_index;
 }
 
 bool member_checkpoint_is_blocked(const struct member *m)

@@ -31,6 +31,7 @@ struct member_checkpointer {
     struct checkpoint_job *blocked;
     uint64_t started_ms;
     size_t frozen_size;      /* bytes of rows in memory when the checkpoint began */
+    uint64_t index_complete; /* the newest checkpoint when the running one began */
     uint64_t index_previous; /* the checkpoint before the newest, kept for transfers */
     uint64_t index_fetched;  /* an older checkpoint, kept for a slow transfer; 0: none */
     uint64_t index_backup;   /* the checkpoint that is kept while a backup copies it; 0: none */
@@ -62,6 +63,9 @@ void member_checkpoint_close(struct member *m);
 bool member_checkpoint_left_files(const struct member *m);
 /* True from when the rows in memory are frozen until the checkpoint is complete or abandoned. */
 bool member_checkpoint_is_running(const struct member *m);
+/* The newest checkpoint that is durable and whose rows have left memory. The member's status names
+ * a checkpoint earlier, while the control file is still being written. */
+uint64_t member_checkpoint_complete_index(const struct member *m);
 struct member_checkpoint_totals member_checkpoint_totals(const struct member *m);
 /* Whether the running checkpoint waits for the repair of a corrupt part, or for disk space. */
 bool member_checkpoint_is_blocked(const struct member *m);

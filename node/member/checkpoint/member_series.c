@@ -108,13 +108,6 @@ static bool is_search_due(const struct member *m)
                                                       series_sweep_is_outgrown(s->sweep, m->db));
 }
 
-/* No rows up to this index are in memory. The control file names a checkpoint before it frees them. */
-static uint64_t flushed_index(const struct member *m)
-{
-    return member_checkpoint_is_running(m) ? m->checkpointer.index_previous
-                                           : member_control(m)->checkpoint_index;
-}
-
 static void tick_retiring(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -124,7 +117,7 @@ static void tick_retiring(struct member *m)
     if (s->retiring == NULL) {
         s->retiring = retire_search_open();
     }
-    if (s->woken_index != 0 && flushed_index(m) >= s->woken_index) {
+    if (s->woken_index != 0 && member_checkpoint_complete_index(m) >= s->woken_index) {
         s->woken_index = 0;
         retire_search_ask_extra(s->retiring);
     }
