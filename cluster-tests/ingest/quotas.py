@@ -165,7 +165,6 @@ class Quotas(unittest.TestCase):
         self.sql("INSERT INTO t VALUES (now(), 'd', '')")
 
     def retire_all(self):
-        self.sql("SET CLUSTER SETTING ts.series.retire_after = '1d'")
         self.sql("SET CLUSTER SETTING ts.series.retire_interval = '10ms'")
         self.sql("SET CLUSTER SETTING ts.series.retire_min_count = 0")
         self.nodes.wait("the retirement", lambda: self.sql("CHECKPOINT") and

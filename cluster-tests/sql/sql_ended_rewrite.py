@@ -19,7 +19,6 @@ class Rewrite(unittest.TestCase):
         c.psql(f"""
             SET CLUSTER SETTING ts.series.retire_min_count = {SERIES};
             SET CLUSTER SETTING ts.series.retire_interval = '10ms';
-            SET CLUSTER SETTING ts.series.retire_after = '1d';
             CREATE TABLE r (ts timestamptz NOT NULL, v int8) TAGS (k int NOT NULL) PRIMARY TAGS (k);
             CREATE MATERIALIZED VIEW days AS
                 SELECT time_bucket('1 day', ts), k, sum(v) AS n FROM r GROUP BY 1, 2;

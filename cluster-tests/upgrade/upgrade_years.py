@@ -156,8 +156,7 @@ class Upgrade(unittest.TestCase):
         for node in (1, 2):
             c.restart(node, NEW)
         c.finalize()
-        c.psql("ALTER SYSTEM SET ts.series.retire_interval = '100ms';"
-               "ALTER SYSTEM SET ts.series.retire_after = '1d'")
+        c.psql("ALTER SYSTEM SET ts.series.retire_interval = '100ms'")
 
         self.await_cost("parts", before["parts"] - 0.9 * self.dropped_size)
         self.await_cost("checkpoint", before["checkpoint"] / 4)
