@@ -22,14 +22,18 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     set_tests_properties(cluster.docker.alerts PROPERTIES SKIP_RETURN_CODE 77)
 
     # The commands that the README, the tutorial and the walks show.
-    foreach(page README.md docs/tutorial.md docs/devices.md docs/metrics-walk.md
-            docs/cluster-walk.md)
-        cmake_path(GET page STEM name)
-        string(TOLOWER ${name} name)
+    function(tidemark_page_test name page)
         tidemark_add_ctest(cluster.manual.${name} cluster 600
-            "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manual.py"
+            "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manual.py" ${ARGN}
             --programs "${CMAKE_BINARY_DIR}/bin" --limit ${limit} "${CMAKE_SOURCE_DIR}/${page}")
         set_tests_properties(cluster.manual.${name} PROPERTIES
             RESOURCE_LOCK host_network COST 1000 SKIP_RETURN_CODE 77)
+    endfunction()
+    tidemark_page_test(readme README.md)
+    foreach(name tutorial devices metrics-walk cluster-walk)
+        tidemark_page_test(${name} docs/${name}.md)
     endforeach()
+    tidemark_page_test(devices-secured docs/devices.md --secured)
+    tidemark_page_test(metrics-walk-secured docs/metrics-walk.md --secured)
+    set_property(TEST cluster.manual.metrics-walk-secured APPEND PROPERTY LABELS nightly)
 endif()

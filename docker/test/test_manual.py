@@ -2,12 +2,15 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the "console" blocks of a manual page and compares what they print.
 
-    docker/test/test_manual.py --programs build/dev/bin [--limit SECONDS] PAGE
+    docker/test/test_manual.py --programs build/dev/bin [--limit SECONDS] [--secured] PAGE
 
 In such a block "$ " begins a command and "> " continues it. The lines after a command are its
 standard output. Runs of spaces are equal, "..." matches the rest of a line, and a line of only
 "..." matches any lines. Every command must exit with 0. All commands run in one shell, in a
 temporary directory, with free ports in place of the documented ones.
+
+With --secured, the commands of docs/security.md run first. The page's commands then get the changes
+that it lists as "- Replace `A` with `B`." and "- Remove each `A`."
 
 At the first docker command the image of test_compose.py is built. Where docker cannot be used,
 the test exits there with 77. The commands before it have been checked by then.
@@ -29,6 +32,10 @@ from test_compose import (COMPOSE_FILE, Cluster, Failure, compose_command,  # no
                           free_ports, interrupted, say)
 
 BLOCK = re.compile(r"^```console\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+CHANGE = re.compile(r"^- (?:Replace|Remove each) `(.+?)`(?: with `(.+)`)?\.$", re.MULTILINE)
+SECURITY_PAGE = COMPOSE_FILE.parent.parent / "docs/security.md"
+LISTENERS = {"client": "7070", "peer": "7071", "http": "8080", "sql": "26257"}
+CLUSTER_INIT = "$ tidemark cluster init"
 COMPOSE = "docker compose"
 OTHER_PORTS = ("7071", "1884", "9000", "9070", "9071", "9072")  # compose publishes none of them
 
@@ -49,6 +56,25 @@ def steps_of(page):
         else:
             steps[-1].output.append(line)
     return steps
+
+
+def secured_steps_of(page):
+    steps = steps_of(page)
+    for old, new in CHANGE.findall(page):
+        for step in steps:
+            step.command = step.command.replace(old, new)
+    # By the first output the node is up, and must refuse a client without TLS or without a login.
+    up = next(i for i, step in enumerate(steps) if step.output) + 1
+    refusals = [Step(f"! env {unset} tidemark db list 2>&1", ["...", f"...{reason}...", "..."])
+                for unset, reason in (("-u TIDEMARK_CA_FILE", "requires TLS"),
+                                      ("-u TIDEMARK_USER -u TIDEMARK_PASSWORD_FILE", "login"))]
+    return steps_of(SECURITY_PAGE.read_text()) + steps[:up] + refusals + steps[up:]
+
+
+def with_ports(page, ports):
+    flags = "".join(f" --{name}-port {port}" for name, port in LISTENERS.items())
+    return re.sub(rf"\b({'|'.join(ports)})\b", lambda found: str(ports[found[0]]),
+                  page.replace(CLUSTER_INIT, CLUSTER_INIT + flags))
 
 
 def matches(expected, printed):
@@ -100,9 +126,8 @@ class Shell:
 
 
 def environment_of(cluster, ports, page):
-    listeners = {"CLIENT": "7070", "PEER": "7071", "HTTP": "8080", "SQL": "26257"}
-    if "tidemarkd --config" in page:  # the variables would override the addresses in its files
-        listeners = {}
+    # The variables would override the addresses in the files of a cluster.
+    listeners = {} if CLUSTER_INIT in page else LISTENERS
     return {**cluster.environment,
             "PATH": f"{cluster.programs}{os.pathsep}{os.environ['PATH']}",
             "no_proxy": "127.0.0.1",
@@ -111,7 +136,7 @@ def environment_of(cluster, ports, page):
             "TIDEMARK_FORMAT": "table",  # as on a terminal
             "TIDEMARK_TIMEOUT": "60s",
             "TIDEMARK_ENDPOINTS": f"127.0.0.1:{ports['7070']}",
-            **{f"TIDEMARK_LISTEN_{name}": f"127.0.0.1:{ports[port]}"
+            **{f"TIDEMARK_LISTEN_{name.upper()}": f"127.0.0.1:{ports[port]}"
                for name, port in listeners.items()},
             "PSQLRC": os.devnull}
 
@@ -137,6 +162,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--programs", required=True, help="folder of tidemarkd and tidemark")
     parser.add_argument("--limit", type=int, default=300, help="seconds until it gives up")
+    parser.add_argument("--secured", action="store_true", help="with users and TLS")
     parser.add_argument("page", type=pathlib.Path)
     options = parser.parse_args()
 
@@ -145,8 +171,7 @@ def main():
              "8080": cluster.http_ports["n1"],
              **dict(zip(OTHER_PORTS, free_ports(len(OTHER_PORTS), cluster))),
              **dict(zip(("26257", "26258", "26259"), cluster.sql_ports.values()))}
-    page = re.sub(rf"\b({'|'.join(ports)})\b", lambda found: str(ports[found[0]]),
-                  options.page.read_text())
+    page = with_ports(options.page.read_text(), ports)
     for number in (signal.SIGALRM, signal.SIGTERM, signal.SIGINT):
         signal.signal(number, interrupted)
     with tempfile.TemporaryDirectory(prefix=cluster.project) as folder:
@@ -154,7 +179,7 @@ def main():
                       {**environment_of(cluster, ports, page), "TMPDIR": folder})
         try:
             signal.alarm(options.limit)
-            play(steps_of(page), shell, cluster)
+            play(secured_steps_of(page) if options.secured else steps_of(page), shell, cluster)
         except Failure as failure:
             signal.alarm(0)
             say(f"FAILED: {failure}")
