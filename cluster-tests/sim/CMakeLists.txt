@@ -16,7 +16,7 @@ if(NOT TIDEMARK_SANITIZE)
 endif()
 # One node, which goes in and out of Raft.
 tidemark_add_ctest(sim.alone sim 600 simulator --nodes 1 --share 0/4)
-# SQL on tables with constraints. scripts/nightly runs the full count.
+# SQL on tables with constraints. scripts/nightly plays more seeds.
 tidemark_add_ctest(sim.tables sim 600 simulator --tables --share 0/5)
 # Materialized views; the same.
 tidemark_add_ctest(sim.rollups sim 600 simulator --rollups --share 0/40)
