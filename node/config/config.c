@@ -375,7 +375,12 @@ static enum err_code check_tls(const struct config *c, struct err *e)
 
 static enum err_code check_thanos(const struct config *c, struct err *e)
 {
-    if (strcmp(c->listen_thanos, "off") != 0 && c->thanos_database[0] == '\0') {
+    bool listens = strcmp(c->listen_thanos, "off") != 0;
+    if (!listens && (c->thanos_database[0] != '\0' || c->thanos_labels[0] != '\0')) {
+        return err_set(e, ERR_INVALID, "%s is set, but Thanos needs an address in listen-thanos",
+                       c->thanos_database[0] != '\0' ? "thanos-database" : "thanos-labels");
+    }
+    if (listens && c->thanos_database[0] == '\0') {
         return err_set(e, ERR_INVALID,
                        "listen-thanos serves one database: name it in thanos-database");
     }

@@ -119,7 +119,7 @@ static const struct sample samples[] = {
     {"listen-http", {"h:1", "off", "j:3"}, false},
     {"http-hosts", {"h", "h,i.example", "j"}, false},
     {"listen-sql", {"h:1", "off", "j:3"}, false},
-    {"listen-thanos", {"h:1", "off", "j:3"}, false},
+    {"listen-thanos", {"h:1", "i:2", "j:3"}, false},
     {"thanos-database", {"a", "b", "c"}, false},
     {"thanos-labels", {"a=1", "b=2,a=1", "c=3"}, false},
     {"wal-segment-size", {"4MiB", "8MiB", "32MiB"}, false},
@@ -185,7 +185,10 @@ static void check_sources(const struct sample *s, unsigned given)
         arg(f, "--webhook=a=http://h");
         arg(f, "--webhook=b=http://h");
     }
-    if (strcmp(s->name, "listen-thanos") == 0) {
+    if (strcmp(s->name, "thanos-database") == 0 || strcmp(s->name, "thanos-labels") == 0) {
+        arg(f, "--listen-thanos=h:1");
+    }
+    if (strcmp(s->name, "listen-thanos") == 0 || strcmp(s->name, "thanos-labels") == 0) {
         arg(f, "--thanos-database=d");
     }
     if (strcmp(s->name, "peers") == 0) {
@@ -484,6 +487,22 @@ TEST(config, a_variable_that_resembles_a_newer_option_is_still_ignored)
     variable(f, "TIDEMARK_HTTP_HOST=db");
     EXPECT_OK(load(f));
     fixture_close(f);
+}
+
+TEST(config, the_options_of_thanos_need_each_other)
+{
+    static const char *const cases[][2] = {
+        {"--thanos-database=d",
+         "thanos-database is set, but Thanos needs an address in listen-thanos"},
+        {"--thanos-labels=a=1",
+         "thanos-labels is set, but Thanos needs an address in listen-thanos"},
+        {"--listen-thanos=h:1", "listen-thanos serves one database: name it in thanos-database"},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        struct fixture *f = fixture_open();
+        arg(f, cases[i][0]);
+        expect_refused(f, cases[i][1]);
+    }
 }
 
 TEST(config, a_missing_file_is_an_error)
