@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/ended/ended_retag.h"
+#include "tsdb/store/part_cache.h"
 
 const struct series_set *view_series_set(const struct tsdb_view *v, const struct table *t)
 {
@@ -297,20 +298,87 @@ bool ended_scan_next_record(struct ended_scan *s, struct ended_place *out)
     return true;
 }
 
-const struct series *ended_scan_fetch(struct ended_scan *s, struct ended_place place)
+static bool read_record(struct ended_scan *s, struct ended_place place)
 {
-    if (s->failure.code != ERR_OK) {
-        return NULL;
-    }
-    if (s->page != place.page + 1) {
+    if (s->page != place.page + 1 || s->slot == 0) {
         open_page(s, place.page);
         s->page = place.page + 1;
     }
     CHECK(s->slot <= place.slot);
     while (s->slot <= place.slot) {
         if (!next_record(s)) {
-            return NULL;
+            return false;
         }
     }
-    return take_if_chosen(s) ? &s->series : NULL;
+    return true;
+}
+
+struct cached_record {
+    struct cached cached;
+    struct ended_record record;
+    uint8_t text[]; /* the key, and then the tags */
+};
+
+static void free_record(struct cached *record)
+{
+    mem_free(record);
+}
+
+static void cache_record(struct part_file file, const struct ended_record *r)
+{
+    size_t size = sizeof(struct cached_record) + r->key.size + r->tags.size;
+    struct cached_record *c = mem_alloc(size);
+    c->cached = (struct cached){.key = file.key, .size = size, .release = free_record};
+    c->record = *r;
+    c->record.key.data = memcpy(c->text, r->key.data, r->key.size);
+    c->record.tags.data = memcpy(c->text + r->key.size, r->tags.data, r->tags.size);
+    part_cache_put(file.cache, &c->cached);
+    cached_unref(&c->cached);
+}
+
+/* Puts a cached record in the place of the open page. Slot 0 then says that no page is open. */
+static bool recall_record(struct ended_scan *s, struct part_file file)
+{
+    struct cached_record *c = (struct cached_record *)part_cache_find(file.cache, &file.key);
+    if (c == NULL) {
+        return false;
+    }
+    s->slot = 0;
+    s->record = c->record;
+    buf_reset(&s->records);
+    buf_put(&s->records, c->text, c->record.key.size + c->record.tags.size);
+    struct cursor text = cursor_of(buf_bytes(&s->records));
+    s->record.key = cursor_take(&text, c->record.key.size);
+    s->record.tags = cursor_take(&text, c->record.tags.size);
+    cached_unref(&c->cached);
+    return true;
+}
+
+/* The series of one target lie on as many pages as it has metrics. Only the first record that
+ * a scan wants from a page is cached, so a scan of whole pages adds little to the cache. */
+static bool find_record(struct ended_scan *s, struct ended_place place)
+{
+    const struct part *part = s->page != place.page + 1 ? ended_scan_part(s) : NULL;
+    const struct part_indexes *blocks = part != NULL ? part_indexes(part) : NULL;
+    if (blocks == NULL) {
+        return read_record(s, place);
+    }
+    struct part_file file = *blocks->own.file;
+    file.key.offset = UINT64_MAX - place.page; /* no block has such an offset */
+    file.key.variant = place.slot;
+    if (recall_record(s, file)) {
+        s->page = place.page + 1;
+        return true;
+    }
+    bool found = read_record(s, place);
+    if (found) {
+        cache_record(file, &s->record);
+    }
+    return found;
+}
+
+const struct series *ended_scan_fetch(struct ended_scan *s, struct ended_place place)
+{
+    return s->failure.code == ERR_OK && find_record(s, place) && take_if_chosen(s) ? &s->series
+                                                                                   : NULL;
 }

@@ -45,3 +45,38 @@ TEST(ended_scan, a_view_reads_no_file_for_a_table_that_it_lacks)
     table_unref(dropped);
     fixture_close(&f);
 }
+
+/* Fetches records 5 and 6 of the first page, as far as 'count' goes, and hashes them. */
+static enum err_code fetch(struct fixture *f, size_t count, struct hash128 *hash)
+{
+    struct tsdb_view *v = tsdb_view_pin(f->db);
+    struct ended_scan scan;
+    ended_scan_init(&scan, v, table_m(f), series_all());
+    ended_scan_keep_to(&scan, 0);
+    *hash = (struct hash128){0};
+    for (size_t i = 0; i < count; i++) {
+        const struct series *s = ended_scan_fetch(&scan, (struct ended_place){0, 5 + i});
+        if (s != NULL) {
+            hash->low += s->id;
+            *hash = hash128_chain(hash128_chain(*hash, s->key), scan.record.tags);
+        }
+    }
+    enum err_code code = ended_scan_end(&scan, &f->err);
+    tsdb_view_unpin(v);
+    return code;
+}
+
+TEST(ended_scan, only_the_first_record_fetched_from_a_page_is_cached)
+{
+    struct fixture f = open_hosts(20, 0);
+    struct hash128 from_file;
+    struct hash128 from_cache;
+    retire_all(&f);
+    EXPECT_OK(fetch(&f, 2, &from_file));
+    EXPECT_OK(fetch(&f, 2, &from_cache));
+    EXPECT(hash128_equal(from_file, from_cache));
+    (void)flip_ended(&f, 2);
+    EXPECT_OK(fetch(&f, 1, &from_cache));
+    EXPECT_ERR(fetch(&f, 2, &from_cache), ERR_CORRUPT);
+    fixture_close(&f);
+}
