@@ -134,8 +134,8 @@ struct reach {
     double after;
 };
 
-static struct reach reach_of(struct promql_period p, double interval_count, int64_t start_ms,
-                             int64_t end_ms)
+static inline struct reach reach_of(struct promql_period p, double interval_count, int64_t start_ms,
+                                    int64_t end_ms)
 {
     double sampled = (double)(p.to_ms - p.from_ms) / 1000;
     double distance = sampled / interval_count;
@@ -146,7 +146,7 @@ static struct reach reach_of(struct promql_period p, double interval_count, int6
 }
 
 /* Returns the extrapolation factor. A counter is not extrapolated below zero. */
-static double extend(struct reach r, bool is_counter, double first, double change)
+static inline double extend(struct reach r, bool is_counter, double first, double change)
 {
     if (is_counter && change > 0 && first >= 0 && r.sampled * (first / change) < r.before) {
         r.before = r.sampled * (first / change);
@@ -192,6 +192,23 @@ static const size_t *list_resets(const struct promql_window *all)
     return resets;
 }
 
+/* Where the samples lie in a window. Scrapes are regular, so most windows are like the one before
+ * and can skip its eight divisions. */
+struct layout {
+    struct promql_period period; /* relative to the window's end */
+    size_t sample_count;
+    struct reach reach;
+    double factor; /* turns a change into the result, unless a counter is near zero */
+};
+
+static struct layout layout_of(const struct promql_window *all, struct promql_period period,
+                               size_t sample_count)
+{
+    struct reach r = reach_of(period, (double)(sample_count - 1), -all->node->range_ms, 0);
+    return (struct layout){period, sample_count, r,
+                           extend(r, false, 0, 0) / promql_divisor_of(all)};
+}
+
 void promql_slide_change(const struct promql_sliding *s)
 {
     const struct promql_window *all = &s->all;
@@ -200,6 +217,7 @@ void promql_slide_change(const struct promql_sliding *s)
     const size_t *resets = list_resets(all);
     bool is_counter = is_for_counters(all);
     double seconds = promql_divisor_of(all);
+    struct layout l = {0};
     for (size_t step = 0; step < s->count; step++) {
         size_t first = s->bounds[step].first;
         size_t end = s->bounds[step].end;
@@ -219,10 +237,15 @@ void promql_slide_change(const struct promql_sliding *s)
         }
         if (change != 0) {
             int64_t end_ms = promql_end_at(all->task, all->node, step);
-            struct reach r =
-                reach_of((struct promql_period){times[first], times[end - 1]},
-                         (double)(end - first - 1), end_ms - all->node->range_ms, end_ms);
-            change *= extend(r, is_counter, values[first], change) / seconds;
+            const struct promql_period p = {times[first] - end_ms, times[end - 1] - end_ms};
+            if (p.from_ms != l.period.from_ms || p.to_ms != l.period.to_ms ||
+                end - first != l.sample_count) {
+                l = layout_of(all, p, end - first);
+            }
+            /* The extrapolation goes back by less than twice the sampled time. */
+            bool may_reach_zero = is_counter && values[first] < 2 * change;
+            change *=
+                may_reach_zero ? extend(l.reach, true, values[first], change) / seconds : l.factor;
         }
         s->results[step] = change;
     }

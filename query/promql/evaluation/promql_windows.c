@@ -113,6 +113,13 @@ static size_t count_steps_before(const struct slider *s, int64_t time_ms)
 {
     size_t low = 0;
     size_t high = s->task->grid.count;
+    /* Most series live through all steps. */
+    if (promql_end_at(s->task, s->node, 0) >= time_ms) {
+        return 0;
+    }
+    if (promql_end_at(s->task, s->node, high - 1) < time_ms) {
+        return high;
+    }
     while (low < high) {
         size_t middle = low + ((high - low) / 2);
         if (promql_end_at(s->task, s->node, middle) < time_ms) {
