@@ -7,6 +7,7 @@
 #include "ingest/prometheus/remote_histogram.h"
 #include "node/rules/alert_template.h"
 #include "promql/evaluation/promql_evaluation.h"
+#include "promql/promql_attempts.h"
 #include "sql/core/sql_remarks.h"
 #include "sql/core/sql_strings.h"
 #include "sql/planner/sql_plan.h"
@@ -76,19 +77,34 @@ static struct bytes keep(struct bytes text)
 
 /* --- PromQL --- */
 
-static struct sql_list evaluate(struct evaluation *v, const char *text, int64_t time_ms)
+struct instant_query {
+    struct promql_request request;
+    bool only_checks;
+    struct sql_list series;
+};
+
+static void attempt_query(struct sql_arena *a, void *query)
 {
-    const struct promql_request request = {.text = bytes_str(text),
-                                           .start_ms = time_ms,
-                                           .end_ms = time_ms,
-                                           .lookback_ms = PROMQL_LOOKBACK_MS};
-    const struct promql_node *root = promql_parse(&v->arena, &request);
+    struct instant_query *q = query;
+    const struct promql_node *root = promql_parse(a, &q->request);
     if (root->type != PROMQL_VECTOR && root->type != PROMQL_SCALAR) {
-        promql_fail(&v->context, SQLSTATE_DATATYPE_MISMATCH,
+        promql_fail(a->context, SQLSTATE_DATATYPE_MISMATCH,
                     "the query of a rule must give an instant vector or a scalar");
     }
-    return v->q->only_checks ? (struct sql_list){0}
-                             : promql_evaluate(&v->arena, &request, root).series;
+    if (!q->only_checks) {
+        q->series = promql_evaluate(a, &q->request, root).series;
+    }
+}
+
+static struct sql_list evaluate(struct evaluation *v, const char *text, int64_t time_ms)
+{
+    struct instant_query q = {.request = {.text = bytes_str(text),
+                                          .start_ms = time_ms,
+                                          .end_ms = time_ms,
+                                          .lookback_ms = PROMQL_LOOKBACK_MS},
+                              .only_checks = v->q->only_checks};
+    promql_run_attempts(&v->arena, attempt_query, &q);
+    return q.series;
 }
 
 static void run_promql(struct evaluation *v)

@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "base/version.h"
+#include "promql/promql_attempts.h"
 #include "promql/promql_endpoints.h"
 #include "sql/core/sql_strings.h"
 #include "sql/session/sql_session.h"
@@ -100,13 +101,12 @@ static void put_notes(struct json_writer *j, const char *key, struct sql_list no
     }
 }
 
-static void attempt(struct sql_arena *arena, void *argument)
+static void run(struct sql_execution *execution, void *argument)
 {
     struct job *job = argument;
     struct promql_exchange *x = &job->exchange;
     struct json_writer *j = &x->json;
-    *x = (struct promql_exchange){x->call, x->path, .arena = arena};
-    buf_reset(&x->call->body);
+    *x = (struct promql_exchange){x->call, x->path, .arena = execution->arena};
     *j = (struct json_writer){.out = &x->call->body};
     json_begin_object(j);
     json_put_str(j, "status", "success");
@@ -125,13 +125,7 @@ static void attempt(struct sql_arena *arena, void *argument)
     put_notes(j, "infos", x->notes[PROMQL_INFO]);
     json_end(j);
     json_finish(j);
-}
-
-static void run(struct sql_execution *execution, void *argument)
-{
-    struct job *job = argument;
-    promql_run_attempts(execution, attempt, job);
-    execution->row_count = job->exchange.row_count;
+    execution->row_count = x->row_count;
 }
 
 /* Sets the session's statement_timeout from the request parameter 'timeout'. */
@@ -207,7 +201,7 @@ static void respond(struct sql_language_call *call)
     const struct sql_language_work work = {bytes_str(query != NULL ? query : job.endpoint->path),
                                            job.endpoint->serve != NULL, run, &job};
     struct sql_error error;
-    if (!sql_language_run(call, &work, &error)) {
+    if (!promql_run_request(call, &work, &error)) {
         report(call, &error, job.exchange.parameter);
     }
 }

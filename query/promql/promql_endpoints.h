@@ -39,11 +39,6 @@ void promql_check_range(struct sql_context *c, const struct promql_request *r);
 /* Converts a SQL timestamp to milliseconds, rounded down and clamped to PromQL's range. */
 int64_t promql_ms_of(int64_t timestamp);
 
-/* promql_attempts.c: calls 'attempt' under a guard, with an arena of another context. It waits and
- * calls it again while other statements hold the memory. A last failure leaves the guard of 'x'. */
-void promql_run_attempts(struct sql_execution *x, void (*attempt)(struct sql_arena *a, void *self),
-                         void *self);
-
 void promql_serve_query(struct promql_exchange *x);
 void promql_serve_query_range(struct promql_exchange *x);
 void promql_serve_series(struct promql_exchange *x);

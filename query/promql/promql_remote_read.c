@@ -5,6 +5,7 @@
 
 #include "ingest/metrics/metric_options.h"
 #include "ingest/prometheus/remote_read.h"
+#include "promql/promql_attempts.h"
 #include "promql/stored/promql_history.h"
 #include "promql/values/promql_chunks.h"
 #include "proto/ingest/body_encoding.h"
@@ -148,6 +149,7 @@ static void run_chunks(struct sql_execution *execution, void *argument)
     struct exchange *x = argument;
     struct cursor request = cursor_of(x->request);
     x->execution = execution;
+    x->query_index = 0;
     /* The warning is a header, so it must be known before the first frame. */
     for (struct remote_query q; remote_read_next_query(&request, &q);) {
         warn_of_history(x, period_of(&q));
@@ -187,7 +189,7 @@ static void answer(struct sql_language_call *call, struct bytes request)
     const struct sql_language_work work = {bytes_str("remote read"), true,
                                            streams ? run_chunks : run_samples, &x};
     struct sql_error error;
-    if (!sql_language_run(call, &work, &error)) {
+    if (!promql_run_request(call, &work, &error)) {
         call->status = call->status_of(error.state);
         refuse(call, error.state, error.message);
         return;

@@ -2,6 +2,7 @@
 /* The set-returning SQL function promql(). It evaluates the whole query when its first row is
  * requested. */
 #include "promql/promql_api.h"
+#include "promql/promql_attempts.h"
 #include "promql/promql_endpoints.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_jsonb.h"
@@ -64,20 +65,31 @@ static void send_notes(const struct sql_context *c, const struct promql_result *
     }
 }
 
-static void begin(struct sql_call *call, struct rows *r)
+struct evaluation {
+    struct promql_request request;
+    struct promql_result result;
+};
+
+static void evaluate(struct sql_arena *a, void *evaluation)
 {
-    sql_arena_reset(&r->arena);
-    *r = (struct rows){.arena = r->arena, .labels.null = true};
-    struct promql_request request = read_request(call);
-    const struct promql_node *root = promql_parse(&r->arena, &request);
+    struct evaluation *v = evaluation;
+    const struct promql_node *root = promql_parse(a, &v->request);
     if (root->type == PROMQL_STRING) {
-        promql_fail(call->context, SQLSTATE_DATATYPE_MISMATCH,
+        promql_fail(a->context, SQLSTATE_DATATYPE_MISMATCH,
                     "promql() returns samples, but this query gives a string");
     }
-    struct promql_result result = promql_evaluate(&r->arena, &request, root);
-    r->series = result.series;
+    v->result = promql_evaluate(a, &v->request, root);
+}
+
+static void begin(struct sql_call *call, struct rows *r)
+{
+    sql_arena_deinit(&r->arena);
+    *r = (struct rows){.arena = r->arena, .labels.null = true};
+    struct evaluation v = {.request = read_request(call)};
+    promql_run_attempts(&r->arena, evaluate, &v);
+    r->series = v.result.series;
     bool was_paused = sql_guard_pause();
-    send_notes(call->context, &result);
+    send_notes(call->context, &v.result);
     sql_guard_resume(was_paused);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/utf8.h"
 #include "ingest/prometheus/remote_read.h"
+#include "promql/promql_attempts.h"
 #include "promql/thanos/thanos_parts.h"
 #include "proto/wire_message.h"
 
@@ -107,7 +108,8 @@ static void run(struct sql_execution *execution, void *exchange)
     struct thanos_exchange *x = exchange;
     const struct method *m = &methods[x->method];
     x->execution = execution;
-    x->common.arena = execution->arena;
+    x->common = (struct promql_exchange){.call = x->common.call, .arena = execution->arena};
+    x->matchers = x->replica_labels = (struct sql_list){0};
     x->period = (struct promql_period){ms_of(m, x->request.start), ms_of(m, x->request.end)};
     x->limit = x->request.limit > 0 && x->request.limit < UINT32_MAX ? x->request.limit : SIZE_MAX;
     /* Checks the user's rights, even if the external labels rule out every series. */
@@ -141,7 +143,7 @@ static void respond(struct sql_language_call *call)
     const struct sql_language_work work = {
         m->statement != NULL ? bytes_str(m->statement) : x.request.text, true, run, &x};
     struct sql_error error;
-    if (!sql_language_run(call, &work, &error)) {
+    if (!promql_run_request(call, &work, &error)) {
         call->status = call->status_of(error.state);
         refuse(call, error.state, error.message);
         buf_printf(&call->body, "%s%s", error.hint[0] != '\0' ? ". " : "", error.hint);

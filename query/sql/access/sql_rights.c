@@ -126,17 +126,15 @@ bool sql_need_scan(struct sql_context *c, const char *database, const char *tabl
     return sql_need_rights(c, own ? c->target_rights : ACCESS_SELECT, database, table);
 }
 
-static bool is_denied(const void *need, struct bytes unused)
+static bool is_denied(const void *need, struct bytes context)
 {
-    (void)unused;
-    return judge(need, NULL) != ERR_OK;
+    return !check(*(struct sql_context *const *)(const void *)context.data, need);
 }
 
 bool sql_rights_recheck(struct sql_context *c, const struct sql_context *earlier)
 {
-    const struct need *n = sql_find_deferred(earlier, free_need, is_denied, (struct bytes){0});
-    struct err e;
-    return n == NULL || judge(n, &e) == ERR_OK || sql_fail_with(c, &e);
+    const struct bytes context = bytes_of((const void *)&c, sizeof(void *));
+    return sql_find_deferred(earlier, free_need, is_denied, context) == NULL;
 }
 
 /* --- the scan of UPDATE and DELETE --- */

@@ -44,7 +44,7 @@ bool sql_need_scan(struct sql_context *c, const char *database, const char *tabl
 void sql_allow_own_scan(struct sql_context *c, struct sql_table_name table,
                         const struct sql_node *where, struct sql_list values);
 
-/* Repeats the checks that passed in context 'earlier', and reports any failure in 'c'. */
+/* Repeats the checks that passed in context 'earlier' as checks of 'c', which records them. */
 bool sql_rights_recheck(struct sql_context *c, const struct sql_context *earlier);
 
 #endif

@@ -77,6 +77,7 @@ void sql_language_stream(struct sql_language_call *call, struct sql_execution *x
     bool is_sent =
         sql_execution_check_rights(x) && call->send(call->sender, buf_bytes(&call->body));
     sql_guard_resume(was_paused);
+    call->has_sent |= is_sent;
     buf_reset(&call->body);
     if (!is_sent && sql_continue(x->context)) {
         sql_fail(x->context, SQLSTATE_QUERY_CANCELED, "the client has left");

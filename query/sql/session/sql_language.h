@@ -46,6 +46,7 @@ struct sql_language_call {
     const char *content_encoding; /* may stay NULL */
     const char *warning;          /* for a header, if the body has no place for it; may stay NULL */
     struct buf body;
+    bool has_sent; /* a piece of the body has gone ahead */
     /* If its code is set, the node's standard error response replaces the fields above. */
     struct err failure;
 };
