@@ -96,7 +96,7 @@ static const struct config_option options[] = {
      .help = "if the cluster has no users, create the user admin with the password in this file "
              "before any client is served"},
     {"reset-admin-password", OPTION_SWITCH, FIELD(reset_admin_password), .fallback = "false",
-     .help = "give the user admin the password in admin-password-file and all rights, even if "
+     .help = "give the user admin the password in admin-password-file and all privileges, even if "
              "the cluster has users",
      .flag_only = true},
     {"server-certs-dir", OPTION_TEXT, FIELD(server_certs_dir), .fallback_help = "none",

@@ -17,21 +17,16 @@ static const char head[] =
     "An option configures one node and is read when `tidemarkd` starts.\n"
     "[Cluster settings](settings.md) apply to all nodes and can change while they run.\n"
     "\n"
-    "An option that has a variable is also a key of the TOML file named by `--config` or\n"
-    "`TIDEMARK_CONFIG`. The key is the flag without `--`. A flag overrides a variable, and a\n"
-    "variable overrides the file.\n"
+    "A flag such as `--data-dir` is also the variable `TIDEMARK_DATA_DIR`, and the key `data-dir`\n"
+    "of the TOML file named by `--config` or `TIDEMARK_CONFIG`. A flag overrides a variable, and\n"
+    "a variable overrides the file.\n"
     "\n"
-    "| flag | variable | default | meaning |\n"
-    "|---|---|---|---|\n";
+    "| flag | default | meaning |\n"
+    "|---|---|---|\n";
 
 static void put_row(struct buf *out, const struct config_option *option)
 {
-    buf_printf(out, "| `--%s` | ", option->name);
-    if (!option->flag_only) {
-        char variable[CONFIG_VARIABLE_SIZE];
-        config_option_variable(option, variable);
-        buf_printf(out, "`%s` ", variable);
-    }
+    buf_printf(out, "| `--%s` %s", option->name, option->flag_only ? "(flag only) " : "");
     if (option->fallback_help != NULL) {
         buf_printf(out, "| %s | %s", option->fallback_help, option->help);
     } else {
@@ -76,7 +71,7 @@ static const char man_head[] =
     ".B tidemarkd\n"
     "runs one node, either standalone or as a member of a Raft cluster.\n"
     "It stays in the foreground and logs to standard error.\n"
-    "Without users and certificates, anyone who can reach its ports has all rights.\n"
+    "Without users and certificates, anyone who can reach its ports has all privileges.\n"
     ".PP\n"
     ".B tidemarkd restore\n"
     "makes \\fINEWDIR\\fR the first node of a new cluster, from the result of\n"

@@ -155,8 +155,9 @@ void service_account_metrics(const struct service *s, struct actor reader, struc
             continue;
         }
         if (shown++ == 0) {
-            metrics_text_family(out, name, METRICS_COUNTER,
-                                "The write account of the tables on which the reader has a right.");
+            metrics_text_family(
+                out, name, METRICS_COUNTER,
+                "The write account of the tables on which the reader has a privilege.");
         }
         put_sample(out, name, &entries[i]);
     }

@@ -136,7 +136,7 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .description =
          "Whether a standalone node syncs rows before it acknowledges them, and after "
          "wal_writer_delay. With off, a power failure can lose acknowledged writes at every level. "
-         "Definitions and checkpoints are still synced. Level 3 and clusters refuse off."},
+         "DDL and checkpoints are still synced. Level 3 and clusters refuse off."},
     {.key = SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE,
      .name = "max_slot_wal_keep_size",
      .type = SETTING_BYTES,

@@ -2,6 +2,8 @@
 /* Writes the Markdown reference page of the cluster settings. */
 #include "tsdb/settings/settings_doc.h"
 
+#include <string.h>
+
 #include "tsdb/settings/settings.h"
 
 static const char head[] =
@@ -15,9 +17,8 @@ static const char head[] =
     "In SQL, use `SET CLUSTER SETTING NAME = VALUE` or [`ALTER SYSTEM`](parameters.md).\n"
     "`tidemark settings list` shows the current values. Each node also has [options](options.md).\n"
     "\n"
-    "Write times as `500ms`, `90s`, `1m30s`, `2h` or `1d`, and sizes as `65536`, `64KiB`, `16MiB`\n"
-    "or `1GiB`. A fraction such as `0.5` has at most three decimal places.\n"
-    "From cluster version 2 on, PostgreSQL's units such as `10min` and `4GB` are accepted too.\n";
+    "A change takes effect at once, unless its entry says otherwise. Times and sizes have\n"
+    "[units](parameters.md#units). A fraction such as `0.5` has at most three decimal places.\n";
 
 void settings_doc(struct buf *out)
 {
@@ -27,17 +28,14 @@ void settings_doc(struct buf *out)
         char range[SETTING_RANGE_SIZE];
         settings_range(s, range);
         buf_printf(out, "\n## `%s`\n\n%s\n\n", s->name, s->description);
-        buf_printf(out, "| type | unit | range | default | scope | takes effect |\n");
-        buf_printf(out, "|---|---|---|---|---|---|\n");
-        buf_printf(out, "| %s | %s | `", settings_type_name(s->type),
-                   s->unit[0] == '\0' ? "-" : s->unit);
-        for (const char *c = range; *c != '\0'; c++) {
-            buf_printf(out, *c == '|' ? "\\%c" : "%c", *c);
+        bool is_rate = strcmp(s->unit, "bytes/s") == 0;
+        buf_printf(out, "The setting takes `%s`%s, and the default is `%s`.\n", range,
+                   is_rate ? " per second" : "", s->initial[0] != '\0' ? s->initial : "''");
+        if (s->restart) {
+            buf_printf(out, "A change takes effect after a restart.\n");
         }
-        buf_printf(out, "` | `%s` | %s | %s |\n", s->initial[0] != '\0' ? s->initial : "''",
-                   s->scope, s->restart ? "after a restart" : "at once");
         if (s->cluster_version > 0) {
-            buf_printf(out, "\nIt needs [cluster version](../upgrading.md) %u.\n",
+            buf_printf(out, "It needs [cluster version](../upgrading.md) %u.\n",
                        (unsigned)s->cluster_version);
         }
     }
