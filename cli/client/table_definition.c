@@ -79,7 +79,7 @@ static enum err_code no_table(const struct cli *cli, const struct cli_table *nam
     }
     bool has_login = cli->credentials.authorization[0] != '\0';
     return err_set(e, ERR_NOT_FOUND, "no table '%s.%s'%s", name->database, name->table,
-                   has_login ? ", or the user has no right on it" : "");
+                   has_login ? ", or the user has no privilege on it" : "");
 }
 
 /* Fetches one table's definition, or with 'all' those of its whole database, which may take many

@@ -272,7 +272,7 @@ static const struct flag_definition create_flags[] = {
      .type = FLAG_FILE,
      .value_name = "FILE",
      .help = "a file with the new password; the default is a prompt, or else standard input"},
-    {.name = "admin", .type = FLAG_SWITCH, .help = "give the user all rights"},
+    {.name = "admin", .type = FLAG_SWITCH, .help = "give the user all privileges"},
     {.name = "if-not-exists", .type = FLAG_SWITCH, .help = "do nothing if the user exists"},
 };
 
@@ -291,10 +291,9 @@ static const struct flag_definition token_flags[] = {
 };
 
 static const char rights_details[] =
-    "  RIGHTS is a list such as select,insert. The rights are select, insert, update, delete and\n"
-    "  all, which also allows creating, altering and dropping tables. A right on a database "
-    "covers\n"
-    "  all its tables. The rights admin and backup take no database.";
+    "  PRIVILEGES is a list such as select,insert. The privileges are select, insert, update,\n"
+    "  delete and all, which also allows creating, altering and dropping tables. A privilege on a\n"
+    "  database covers all its tables. The privileges admin and backup take no database.";
 
 static const struct cli_command commands[] = {
     {.path = "user create",
@@ -322,17 +321,17 @@ static const struct cli_command commands[] = {
      .flag_count = 2,
      .run = run_drop},
     {.path = "user grant",
-     .arguments = "NAME RIGHTS [DB[.TABLE]]",
+     .arguments = "NAME PRIVILEGES [DB[.TABLE]]",
      .arguments_min = 2,
      .arguments_max = 3,
-     .summary = "give a user rights on a database or table",
+     .summary = "give a user privileges on a database or table",
      .details = rights_details,
      .run = run_grant},
     {.path = "user revoke",
-     .arguments = "NAME RIGHTS [DB[.TABLE]]",
+     .arguments = "NAME PRIVILEGES [DB[.TABLE]]",
      .arguments_min = 2,
      .arguments_max = 3,
-     .summary = "take rights from a user",
+     .summary = "take privileges from a user",
      .details = rights_details,
      .run = run_revoke},
     {.path = "user list",
@@ -344,7 +343,7 @@ static const struct cli_command commands[] = {
      .arguments = "NAME",
      .arguments_min = 1,
      .arguments_max = 1,
-     .summary = "create a token that logs in with the rights of its user",
+     .summary = "create a token that logs in with the privileges of its user",
      .details = "  The token is printed only once. Redirect the output to get a --token-file.",
      .flags = token_flags,
      .flag_count = 1,

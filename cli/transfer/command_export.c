@@ -97,7 +97,7 @@ static enum cli_exit run_export(struct cli *cli)
 }
 
 static const struct flag_definition flags[] = {
-    {.name = "meta-only", .type = FLAG_SWITCH, .help = "write only the definitions"},
+    {.name = "meta-only", .type = FLAG_SWITCH, .help = "write only the DDL"},
     {.name = "data-only", .type = FLAG_SWITCH, .help = "write only the rows"},
     {.name = "option",
      .type = FLAG_LIST,

@@ -423,7 +423,7 @@ class Connections(Case):
         refused = subprocess.run(self.cluster.command(
             "import", *login, f"--table={self.database}.t", str(self.file("t.jsonl", "{}"))),
             capture_output=True, text=True, timeout=60, check=False)
-        self.assertIn("or the user has no right on it", refused.stderr)
+        self.assertIn("or the user has no privilege on it", refused.stderr)
         self.sql("GRANT INSERT ON t TO pump")
         subscriber.start()
         subscriber.await_metrics(messages_stored=1)

@@ -280,7 +280,7 @@ class Standalone(Nodes):
         whole, chosen = (subprocess.run(["pg_dump", *options, dsn], capture_output=True, text=True,
                                         timeout=WAIT_SECONDS) for options in ([], ["-t", "t"]))
         self.assertEqual(whole.returncode, 1)
-        self.assertIn('would lack the tables on which "dumper" has no right', whole.stderr)
+        self.assertIn('would lack the tables on which "dumper" has no privilege', whole.stderr)
         self.assertEqual(chosen.returncode, 0, chosen.stderr)
         self.assertEqual(re.findall(r"CREATE TABLE (\S+)", chosen.stdout), ["public.t"])
 

@@ -3,7 +3,7 @@
 
     /usr/bin/python3 docker/test/test_backup_jobs.py build/dev/bin
 
-They log in as a user who has only the right backup. The bucket is a mock on loopback. Neither
+They log in as a user who has only the privilege backup. The bucket is a mock on loopback. Neither
 systemd, Docker nor Kubernetes takes part.
 """
 
@@ -126,7 +126,7 @@ class Jobs(unittest.TestCase):
                                                     "defaultdb", check=False).stderr)
         self.nodes.run("user", "revoke", "backup", "backup")
         self.addCleanup(self.nodes.run, "user", "grant", "backup", "backup")
-        self.assertIn("or a user with the right backup",
+        self.assertIn("or a user with the privilege backup",
                       self.job("tidemark", "backup", self.folder / "refused", code=1).stderr)
 
     def test_a_restored_cluster_has_the_right_but_no_record(self):

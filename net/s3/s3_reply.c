@@ -286,7 +286,7 @@ static const struct {
     {"ExpiredToken", ERR_PERMISSION, "the session token has expired; renew the credentials"},
     {"InvalidToken", ERR_PERMISSION, "the store rejects the session token; renew the credentials"},
     {"AccessDenied", ERR_PERMISSION,
-     "access is denied; the credentials need the rights to list, get, put and delete there"},
+     "access is denied; the credentials need the permissions to list, get, put and delete there"},
     {"RequestTimeTooSkewed", ERR_PERMISSION,
      "this machine's clock differs from the store's; correct it"},
     {"AuthorizationHeaderMalformed", ERR_INVALID, "the region is probably wrong; set AWS_REGION"},

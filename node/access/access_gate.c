@@ -34,7 +34,7 @@ enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_
     if (stale && f->has_users && f->age_ms > ACCESS_STALE_MS_MAX) {
         return err_set(e, ERR_UNAVAILABLE,
                        "this node has lost contact with the leader and may have missed a revoked "
-                       "right, so it refuses stale reads; use another node");
+                       "privilege, so it refuses stale reads; use another node");
     }
     return ERR_OK;
 }

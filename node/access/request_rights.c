@@ -69,8 +69,8 @@ static const struct request_rule rules[] = {
 
     {ADMIN("CreateUser"), ADMIN_CHANGE("create users")},
     {ADMIN("DropUser"), ADMIN_CHANGE("drop users")},
-    {ADMIN("Grant"), ADMIN_CHANGE("grant rights")},
-    {ADMIN("Revoke"), ADMIN_CHANGE("revoke rights")},
+    {ADMIN("Grant"), ADMIN_CHANGE("grant privileges")},
+    {ADMIN("Revoke"), ADMIN_CHANGE("revoke privileges")},
     {ADMIN("SetPassword"), .need = NEED_HANDLER, .changes = true},
     {ADMIN("CreateToken"), .need = NEED_HANDLER, .changes = true},
     {ADMIN("RevokeToken"), .need = NEED_HANDLER, .changes = true},

@@ -410,8 +410,8 @@ enum err_code archive_replay(const struct archive_replay_options *options, struc
     archive_history_describe(&r.history, r.followed_count, notes);
     if (code == ERR_OK && options->target.kind == RESTORE_TO_XID &&
         tsdb_cluster_version(db) < CLUSTER_VERSION_3) {
-        buf_printf(notes, "note: at cluster version 2, definitions that waited for the commit may "
-                          "follow the target; 'tidemark archive dump' shows them\n");
+        buf_printf(notes, "note: at cluster version 2, DDL that waited for the commit may "
+                          "follow the target; 'tidemark archive dump' shows it\n");
     }
     next->origin = (struct archive_origin){.timeline = r.wanted.timeline,
                                            .cluster_id = r.wanted.cluster_id,

@@ -21,7 +21,7 @@ export function firstRowsGuide() {
     element('p', 'Or send a row in InfluxDB line protocol, which creates its database and table:'),
     codeBlock(`curl '${url}' -d 'cpu,host=web1 usage=42.5'`),
     element('p', 'Or ', Object.assign(element('a', 'upload a CSV or JSON file'), { href: '#upload' }), '.'),
-    element('p.muted', 'If the cluster has users, curl needs --user, and you see only the tables on which you have a right.'));
+    element('p.muted', 'If the cluster has users, curl needs --user, and you see only the tables on which you have a privilege.'));
 }
 
 export const editorGuide = () => element('div.card.guide',

@@ -168,7 +168,7 @@ static enum err_code adopt_database(const struct database *d, const struct influ
     /* The link is proposed last, so that a retry after a partial failure repeats every step. */
     add_command(plan, COMMAND_DATABASE_SETTING, &body);
     plan->warning =
-        "an existing database now holds the policy, shares the rights of its parent and "
+        "an existing database now holds the policy, shares the privileges of its parent and "
         "is dropped with it; its tables keep their retention";
     return ERR_OK;
 }

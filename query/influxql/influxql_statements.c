@@ -6,7 +6,7 @@
 #include "influxql/influxql_parser.h"
 #include "proto/influx/influx_query.h"
 
-#define USE_SQL_USERS "manage users and their rights in SQL"
+#define USE_SQL_USERS "manage users and their privileges in SQL"
 
 static const struct {
     const char *words;

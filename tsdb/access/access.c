@@ -283,7 +283,7 @@ enum err_code access_need_backup(const struct access *a, struct actor actor, con
     }
     return err_set(e, ERR_PERMISSION,
                    "permission denied: user \"%s\" may not %s; only an admin may, or a user with "
-                   "the right backup",
+                   "the privilege backup",
                    u->name, action);
 }
 
@@ -311,7 +311,7 @@ enum err_code access_need(const struct access *a, struct actor actor, unsigned r
         i++;
     }
     return err_set(e, ERR_PERMISSION,
-                   "permission denied for %s %.*s%s%.*s: user \"%s\" needs the right %s",
+                   "permission denied for %s %.*s%s%.*s: user \"%s\" needs the privilege %s",
                    table.size > 0 ? "table" : "database", shown_size(database),
                    shown_text(database), table.size > 0 ? "." : "", shown_size(table),
                    shown_text(table), access_actor_name(a, actor), right_names[i].name);

@@ -139,9 +139,10 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
          "Whole requests were refused, and a repeat cannot help. Check the writer's database, "
          "table, parameters, format and request size. Its log has the reason."},
 
-    [WRITE_REASON_REQUEST_DENIED] = {"request_denied", WRITE_OUTCOME_FAILED,
-                                     "Whole requests were refused for lack of a login or a right. "
-                                     "Check the writer's credentials, or use GRANT INSERT."},
+    [WRITE_REASON_REQUEST_DENIED] =
+        {"request_denied", WRITE_OUTCOME_FAILED,
+         "Whole requests were refused for lack of a login or a privilege. "
+         "Check the writer's credentials, or use GRANT INSERT."},
 };
 
 const struct write_reason_info *write_reason_info(enum write_reason reason)

@@ -22,7 +22,8 @@ TEST(access, rights_of_database_and_table_add_up)
     EXPECT(!access_may_see(a, ANN, bytes_str("c"), bytes_str("")));
     EXPECT_ERR(access_need(a, ANN, ACCESS_SELECT, bytes_str("d"), bytes_str("m"), &f.err),
                ERR_PERMISSION);
-    EXPECT_STR(f.err.text, "permission denied for table d.m: user \"ann\" needs the right SELECT");
+    EXPECT_STR(f.err.text,
+               "permission denied for table d.m: user \"ann\" needs the privilege SELECT");
     access_unref(a);
     EXPECT_OK(change_rights(&f, ACCESS_GRANT, ACCESS_SELECT, ""));
     EXPECT_UINT(rights_on(&f, ANN, "m"), ACCESS_SELECT | ACCESS_INSERT);

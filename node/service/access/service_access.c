@@ -13,7 +13,7 @@
 
 static const char no_users[] =
     "the cluster has no users and this node listens beyond loopback, so anyone who can connect has "
-    "all rights; create the first user with 'tidemark user create'";
+    "all privileges; create the first user with 'tidemark user create'";
 static const char open_peer_port[] =
     "the peer port does not require certificates, so passwords do not protect it: anyone who can "
     "connect to it can join and read all data; start the nodes with --certs-dir and "

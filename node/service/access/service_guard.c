@@ -86,7 +86,7 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
     struct service *s = context;
     const struct request_rule *rule = r->method != NULL ? r->rule : request_rule_find(r->path);
     if (rule == NULL) {
-        (void)err_set(why, ERR_PERMISSION, "%s is not in the table of rights", r->path);
+        (void)err_set(why, ERR_PERMISSION, "%s is not in the table of privileges", r->path);
         return GUARD_FORBIDDEN;
     }
     r->pass->rule = rule;

@@ -122,7 +122,7 @@ static void read_right(struct user_call *u, struct bytes word)
     } else if (right == 0) {
         (void)err_set(
             &u->err, ERR_INVALID,
-            "a right must be one of SELECT, INSERT, UPDATE, DELETE, ALL, BACKUP and ADMIN");
+            "a privilege must be one of SELECT, INSERT, UPDATE, DELETE, ALL, BACKUP and ADMIN");
     }
     u->change.rights |= right;
 }
@@ -172,18 +172,19 @@ static void settle_grant(struct user_call *u)
     struct access_change *c = &u->change;
     bool has_more = c->rights != 0 || c->database.size > 0 || c->table.size > 0;
     if (c->admin && (has_more || u->names_backup)) {
-        (void)err_set(&u->err, ERR_INVALID, "ADMIN takes no other right and no database");
+        (void)err_set(&u->err, ERR_INVALID, "ADMIN takes no other privilege and no database");
     } else if (u->names_backup && has_more) {
-        (void)err_set(&u->err, ERR_INVALID, "BACKUP takes no other right and no database");
+        (void)err_set(&u->err, ERR_INVALID, "BACKUP takes no other privilege and no database");
     } else if (u->names_backup &&
                member_status(u->call.member).cluster_version < CLUSTER_VERSION_4) {
-        (void)cluster_version_refuse(&u->err, ERR_INVALID, CLUSTER_VERSION_4, "the right backup");
+        (void)cluster_version_refuse(&u->err, ERR_INVALID, CLUSTER_VERSION_4,
+                                     "the privilege backup");
     } else if (u->names_backup) {
         c->operation = c->operation == ACCESS_GRANT ? ACCESS_GRANT_BACKUP : ACCESS_REVOKE_BACKUP;
     } else if (c->admin) {
         c->operation = c->operation == ACCESS_GRANT ? ACCESS_GRANT_ADMIN : ACCESS_REVOKE_ADMIN;
     } else if (c->rights == 0 || c->database.size == 0) {
-        (void)err_set(&u->err, ERR_INVALID, "a right and a database are required");
+        (void)err_set(&u->err, ERR_INVALID, "a privilege and a database are required");
     }
 }
 

@@ -111,7 +111,7 @@ static bool may_know_of(struct sql_context *c, struct sql_table_name name)
     }
     return sql_may_see(c->settings, database, name.name) ||
            sql_fail_at(c, name.position, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                       "permission denied for table %s.%s: user \"%s\" has no right on it",
+                       "permission denied for table %s.%s: user \"%s\" has no privilege on it",
                        database, name.name, c->settings->user);
 }
 

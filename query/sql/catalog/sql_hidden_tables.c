@@ -39,7 +39,7 @@ bool sql_hidden_tables_allow_lock(struct sql_context *c, const char *name)
         return true;
     }
     sql_fail(c, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-             "permission denied: the dump would lack the tables on which \"%s\" has no right",
+             "permission denied: the dump would lack the tables on which \"%s\" has no privilege",
              c->settings->user);
     sql_hint(c, "Dump as a user with SELECT on the database, or choose tables with --table.");
     return false;

@@ -109,7 +109,7 @@ static bool find_source(struct analysis *n)
     if (n->source == NULL || table_is_history(n->source) ||
         (table_has_row_ids(n->source) && !table_is_rollup(n->source))) {
         rollup_refuse(n->context, position,
-                      "FROM must name a time-series table, a hypertable or a materialized view");
+                      "FROM must name a replacing table, a hypertable or a materialized view");
         return advise(n, "Use create_hypertable() on a table with times. Otherwise use a plain "
                          "view, or CREATE TABLE ... AS.");
     }

@@ -110,7 +110,7 @@ static const struct {
     {"drop text search", SQL_HINT_TEXT_SEARCH},
     {"alter schema", SQL_HINT_SCHEMAS},
     {"drop schema", "Drop the tables of public, or use a database in place of a schema."},
-    {"create policy", "Grant rights on a view that selects the rows."},
+    {"create policy", "Grant privileges on a view that selects the rows."},
     {"create type", NO_TYPES},
     {"create domain", NO_TYPES},
     {"create", NULL},

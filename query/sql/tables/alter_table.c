@@ -6,7 +6,7 @@
 
 void notify_of_owner(struct sql_execution *x)
 {
-    sql_notify(x, "OWNER TO has no effect: a relation has no owner, and rights go by grants");
+    sql_notify(x, "OWNER TO has no effect: a relation has no owner, and privileges go by grants");
 }
 
 static const char *subject_of(const struct table_action *a)

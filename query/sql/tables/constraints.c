@@ -23,7 +23,7 @@ const struct constraint *need_constraint(struct sql_execution *x, const struct t
     if (table_traits(t)->replaces_duplicates &&
         strcmp(name, sql_printf(x->arena, "%s_pkey", t->name)) == 0) {
         sql_fail(x->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                 "\"%s\" is the key of a time-series table, which cannot be changed", name);
+                 "\"%s\" is the key of a replacing table, which cannot be changed", name);
         sql_hint(x->context, "Copy the rows into a new table.");
     } else if (if_exists) {
         sql_notify(x, "constraint \"%s\" of relation \"%s\" does not exist, skipping", name,

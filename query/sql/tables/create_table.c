@@ -109,7 +109,7 @@ static void create_ordinary(struct sql_execution *x, const struct create_table *
                     "\"%s\" would be an ordinary table, which %s", t->name.name,
                     t->joins_rows ? "joins no rows" : "has no tags and no retention");
         sql_hint(x->context,
-                 "For a time-series table, name the time and the columns that identify a series, "
+                 "For a replacing table, name the time and the columns that identify a series, "
                  "as in PRIMARY KEY (ts, host), while ordinary_keys is off.");
     }
     if (!begin_ordinary(&d, x, t, database)) {

@@ -157,7 +157,7 @@ static void explain(const struct time_series *s)
         buf_printf(&cure, " SET ordinary_keys = on");
     }
     sql_notify(s->x,
-               "\"%.63s\" is a time-series table: rows with the same key replace each other, "
+               "\"%.63s\" is a replacing table: rows with the same key replace each other, "
                "timestamp means timestamptz, and rows %s%s",
                s->tree->name.name, sql_keep_buf(s->x->arena, &retention),
                sql_keep_buf(s->x->arena, &cure));

@@ -155,8 +155,8 @@ static bool parse_ignored_action(struct sql_parser *p, struct table_action *a)
 static void refuse_action(struct sql_parser *p)
 {
     static const char *const refused[][3] = {
-        {"enable row", "row security", "Grant rights on a view that selects the rows."},
-        {"force row", "row security", "Grant rights on a view that selects the rows."},
+        {"enable row", "row security", "Grant privileges on a view that selects the rows."},
+        {"force row", "row security", "Grant privileges on a view that selects the rows."},
         {"disable trigger", "a named trigger", NO_TRIGGERS},
         {"enable trigger", "a named trigger", NO_TRIGGERS},
         {"enable always trigger", "a named trigger", NO_TRIGGERS},

@@ -15,7 +15,7 @@ static bool need_own_rights(struct sql_context *c, const struct table *sequence,
         return sql_need_rights(c, rights, sequence->database, sequence->name);
     }
     return sql_fail(c, SQLSTATE_INSUFFICIENT_PRIVILEGE,
-                    "permission denied for sequence %s.%s: user \"%s\" needs the right %s",
+                    "permission denied for sequence %s.%s: user \"%s\" needs the privilege %s",
                     sequence->database, sequence->name, c->settings->user,
                     (rights & ACCESS_INSERT) != 0   ? "INSERT"
                     : (rights & ACCESS_UPDATE) != 0 ? "UPDATE"

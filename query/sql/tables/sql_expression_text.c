@@ -19,7 +19,7 @@ struct sql_fragment sql_parse_fragment(struct sql_parser *p)
     struct sql_node *node = sql_parse_expression(p);
     if (!sql_failed(p->arena->context) && p->previous_end - start > TABLE_DECLARATIONS_SIZE_MAX) {
         sql_fail_at(p->arena->context, start + 1, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "an expression in a definition may have at most %d KiB",
+                    "an expression in DDL may have at most %d KiB",
                     TABLE_DECLARATIONS_SIZE_MAX / LIMIT_KIB);
     }
     return (struct sql_fragment){node, bytes_of(p->text.data, p->previous_end), start};

@@ -126,7 +126,7 @@ struct sql_named sql_named_find(struct sql_execution *x, struct sql_table_name n
     const char *authority = found.table != NULL ? sql_authority_of(c, found.table) : NULL;
     if (found.table == NULL && is_listed && kind != SQL_RELATION_TABLE) {
         sql_fail_at(c, name.position, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                    "\"%s\" is the key of a time-series table, which cannot be changed", name.name);
+                    "\"%s\" is the key of a replacing table, which cannot be changed", name.name);
     } else if (found.table == NULL || found.table->declared.is_filling ||
                (!is_listed && !sql_may_see(c->settings, database, authority))) {
         report_missing(x, name, kind, if_exists);

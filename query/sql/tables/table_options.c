@@ -296,9 +296,9 @@ bool restates_key(struct sql_execution *x, const struct table *t, const struct t
     bool precedes_drop = a->kind == ACTION_DROP_CONSTRAINT && sql_is_dump_session(x->context) &&
                          strcmp(a->column.field.name, key.name) == 0;
     if (precedes_drop) {
-        sql_session_notice(
-            x->session, "WARNING", SQLSTATE_WARNING,
-            "the key of the time-series table \"%s\" stays until the table is dropped", t->name);
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "the key of the replacing table \"%s\" stays until the table is dropped",
+                           t->name);
     }
     return precedes_drop;
 }

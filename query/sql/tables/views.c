@@ -38,11 +38,12 @@ static void parse_option(struct sql_parser *p)
     } else if ((!sql_accept(p, "=") ||
                 sql_input(p->arena, SQL_BOOL, bytes_str(sql_advance(p).text), &is_on)) &&
                is_on.integer != 0) {
-        refuse_clause(&option, name,
-                      strcmp(name, "security_barrier") == 0
-                          ? "End the query with OFFSET 0. No condition of a reader then sees the "
-                            "rows that the view leaves out."
-                          : "Grant the right on the view only to users who may read its tables.");
+        refuse_clause(
+            &option, name,
+            strcmp(name, "security_barrier") == 0
+                ? "End the query with OFFSET 0. No condition of a reader then sees the "
+                  "rows that the view leaves out."
+                : "Grant the privilege on the view only to users who may read its tables.");
     }
 }
 

@@ -43,7 +43,7 @@ TEST(create_table, a_time_in_the_key_makes_a_time_series_table_unless_keys_are_o
                "BEGIN; CREATE TABLE a (ts timestamp, k int, PRIMARY KEY (k, ts)) RETENTIONS 9000d",
                "BEGIN\nNOTICE 00000\nCREATE TABLE");
     EXPECT_STR(c->message,
-               "\"a\" is a time-series table: rows with the same key replace each other, "
+               "\"a\" is a replacing table: rows with the same key replace each other, "
                "timestamp means timestamptz, and rows expire after 9000d. For a primary "
                "key that refuses duplicates, first SET ordinary_keys = on, or ALTER DATABASE d SET "
                "ordinary_keys = on");

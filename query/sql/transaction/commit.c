@@ -32,7 +32,7 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
     t->conflicted |= is_outdated;
     if (is_outdated || e->code == ERR_NOT_FOUND || e->code == ERR_STATE || e->code == ERR_EXISTS) {
         sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
-                 "could not commit, because a definition has changed meanwhile: %s", e->text);
+                 "could not commit, because the schema has changed meanwhile: %s", e->text);
         sql_hint(c, "Run the transaction again.");
         return false;
     }
@@ -361,7 +361,7 @@ static bool fail_in_part(struct sql_context *c, bool has_rows, size_t definition
         struct sql_error cause = c->error;
         c->error = (struct sql_error){0};
         sql_fail(c, SQLSTATE_STATEMENT_COMPLETION_UNKNOWN,
-                 "the commit stopped after %s%zu of its deferred definitions: %s",
+                 "the commit stopped after %s%zu of its deferred DDL statements: %s",
                  has_rows ? "its rows and " : "", definition_count, cause.message);
         sql_hint(c,
                  "Those changes stay. Check the tables, and run the remaining statements again.");
@@ -401,8 +401,7 @@ void sql_transaction_finish_definitions(struct sql_transaction *t)
     struct err e;
     if (b->sync != NULL && b->sync(b->self, &e) != ERR_OK) {
         sql_session_notice(t->session, "WARNING", SQLSTATE_WARNING,
-                           "the definitions are committed, but a crash may still lose them: %s",
-                           e.text);
+                           "the DDL is committed, but a crash may still lose it: %s", e.text);
     }
     if (b->pin(b->self, false, &view, &e) == ERR_OK) {
         b->unpin(b->self, view);

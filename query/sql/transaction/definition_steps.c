@@ -67,7 +67,7 @@ bool sql_transaction_add_definition(struct sql_transaction *t, struct sql_contex
 {
     if (t->now.definition_count == SQL_DEFERRED_DEFINITIONS_MAX) {
         return sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                        "at most %d definitions may wait for one commit",
+                        "at most %d DDL statements may wait for one commit",
                         SQL_DEFERRED_DEFINITIONS_MAX);
     }
     struct catalog *base = catch_up(t, c);

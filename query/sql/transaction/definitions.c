@@ -72,12 +72,13 @@ static bool check_deferral(const struct sql_transaction *t, struct sql_context *
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "a transaction cannot change rows between %s and %s",
                  t->deferred.items[0].statement, d->statement);
-        sql_hint(c, "Commit the transaction first, or move the definitions to its start or end.");
+        sql_hint(c, "Commit the transaction first, or move the DDL to its start or end.");
         return false;
     }
     return t->now.deferred_count < SQL_DEFERRED_DEFINITIONS_MAX ||
            sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "at most %d definitions may wait for one commit", SQL_DEFERRED_DEFINITIONS_MAX);
+                    "at most %d DDL statements may wait for one commit",
+                    SQL_DEFERRED_DEFINITIONS_MAX);
 }
 
 /* Queues a DDL command for the commit. The snapshot is pinned first, because an overlay needs a
@@ -238,8 +239,7 @@ bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
     }
     if (waits && t->definitions.steps.size > 0) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
-                 "%s cannot follow a definition of a table in a transaction",
-                 definition->statement);
+                 "%s cannot follow DDL on a table in a transaction", definition->statement);
         sql_hint(c, "Commit the transaction first.");
         return false;
     }

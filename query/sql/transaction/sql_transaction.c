@@ -217,7 +217,7 @@ static bool check_step(struct sql_transaction *t, struct sql_context *c, const s
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "a transaction cannot change rows both before and after %s",
                  t->deferred.items[0].statement);
-        sql_hint(c, "Commit the transaction first, or move the definition to its start or end.");
+        sql_hint(c, "Commit the transaction first, or move the DDL to its start or end.");
         return false;
     }
     return sql_transaction_has_space(t, c, step->body.size);
@@ -369,10 +369,10 @@ void sql_transaction_rewind(struct sql_transaction *t, const struct sql_progress
     if (defined_count > to->defined_count) {
         sql_session_notice(t->session, "WARNING", SQLSTATE_WARNING,
                            "the rollback does not undo CREATE, ALTER or changes of users and "
-                           "rights: %zu %s in effect",
+                           "privileges: %zu %s in effect",
                            defined_count - to->defined_count,
-                           defined_count - to->defined_count == 1 ? "definition stays"
-                                                                  : "definitions stay");
+                           defined_count - to->defined_count == 1 ? "statement stays"
+                                                                  : "statements stay");
     }
     sql_transaction_rewind_overlays(t, to->steps_size);
     if (t->now.deferred_count > to->deferred_count) {

@@ -253,7 +253,7 @@ static bool pass_barrier(struct sql_transaction *t, struct sql_context *c,
         return true;
     }
     if (sql_view_catalog(now) != sql_view_catalog(t->reads.snapshot->view)) {
-        return sql_transaction_ask_rerun(t, c, "a definition has changed");
+        return sql_transaction_ask_rerun(t, c, "the schema has changed");
     }
     s->barrier = SQL_BARRIER_GRANTED;
     return sql_execution_check_rights(s->execution);

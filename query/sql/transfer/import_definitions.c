@@ -152,7 +152,7 @@ static bool settle_scope(struct meta *m)
     if (m->create_database == NULL && !has_tables &&
         !transfer_has(&im->options, TRANSFER_DATA_ONLY)) {
         sql_fail(c, SQLSTATE_UNDEFINED_FILE,
-                 "the export has no definitions: " EXPORT_META_NAME " is missing or empty");
+                 "the export has no DDL: " EXPORT_META_NAME " is missing or empty");
         sql_hint(c, "Name an existing table with IMPORT INTO or --table. To fill the existing "
                     "tables of a database, use data_only or --data-only.");
         return false;

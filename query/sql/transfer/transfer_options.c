@@ -129,7 +129,7 @@ void transfer_parse_options(struct sql_parser *p, enum transfer_direction direct
         sql_fail(c, SQLSTATE_SYNTAX_ERROR, "cannot use meta_only and data_only at the same time");
     } else if (transfer_has(out, TRANSFER_PRIVILEGES)) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "the option privileges is not supported");
-        sql_hint(c, "A backup holds the users and their rights.");
+        sql_hint(c, "A backup holds the users and their privileges.");
     }
 }
 

@@ -41,8 +41,8 @@ static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
             right = ACCESS_INSERT;
         }
         if (right == 0 && p->token.kind == SQL_TOKEN_WORD) {
-            refuse(p, "this right or role",
-                   "The rights are SELECT, INSERT, UPDATE, DELETE and ALL, and the roles are "
+            refuse(p, "this privilege or role",
+                   "The privileges are SELECT, INSERT, UPDATE, DELETE and ALL, and the roles are "
                    "admin and backup. Every user may connect.");
         } else if (right == 0) {
             sql_syntax_error(p);
@@ -50,7 +50,7 @@ static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
         sql_advance(p);
         (void)(right == ACCESS_ALL && sql_accept(p, "privileges"));
         if (sql_at(p, "(")) {
-            refuse(p, "a right on columns", "Grant it on the table.");
+            refuse(p, "a privilege on columns", "Grant it on the table.");
         }
         rights |= right;
     } while (sql_accept(p, ","));
@@ -72,7 +72,7 @@ static bool accept_object_kind(struct sql_parser *p, const char *word)
 static void parse_objects(struct sql_parser *p, struct grant *g)
 {
     if (sql_at(p, "all") || accept_object_kind(p, "schema")) {
-        refuse(p, "a right on a schema",
+        refuse(p, "a privilege on a schema",
                "Use ON DATABASE name, which covers all its tables, including later ones.");
     }
     bool of_databases = accept_object_kind(p, "database");
@@ -106,11 +106,11 @@ static struct grant *parse(struct sql_parser *p, bool revokes)
     }
     sql_expect(p, revokes ? "from" : "to");
     if (sql_at(p, "public")) {
-        refuse(p, "PUBLIC", "Name each user. A user has no rights until they are granted.");
+        refuse(p, "PUBLIC", "Name each user. A user has no privileges until they are granted.");
     }
     g->users = sql_parse_users(p);
     if (sql_at(p, "with")) {
-        refuse(p, "passing on the right to grant", "Only admins grant rights.");
+        refuse(p, "the grant option", "Only admins grant privileges.");
     }
     (void)(revokes && (sql_accept(p, "cascade") || sql_accept(p, "restrict")));
     uint64_t object_count = g->rights == 0 ? 1 : g->databases.count + g->tables.count;
@@ -156,7 +156,7 @@ static void run(struct sql_execution *x)
     const struct catalog *catalog = sql_execution_newest_catalog(x, false);
     if (g->of_backup && catalog != NULL && catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
         struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "the right backup");
+        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "the privilege backup");
         sql_fail_with(x->context, &e);
     }
     if (g->rights == 0) {
