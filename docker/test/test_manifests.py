@@ -112,7 +112,7 @@ class Prometheus(unittest.TestCase):
     def test_every_rule_has_a_unit_test_and_a_row_in_the_manual(self):
         for rule in RULES:
             self.assertIn(f'"{rule["alert"]}"', (MONITORING / "alerts_test.yaml").read_text())
-            self.assertIn(f'`{rule["alert"]}`', (DOCKER.parent / "docs/monitoring.md").read_text())
+            self.assertIn(f'`{rule["alert"]}`', (DOCKER.parent / "docs/alerts.md").read_text())
 
     @needs_promtool
     def test_the_queries_of_the_dashboard_are_valid(self):

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The one mapping from JSON to the records of a table (sql_records.h). docs/json.md has its rules.
+/* The one mapping from JSON to the records of a table (sql_records.h). docs/writing.md has its rules.
  *
  *   open ──► start ──► next ── (keep) ── next ... ──► stop ──► start ... ──► close
  *

@@ -8,7 +8,7 @@
 
 enum { JSON_DOCUMENTS_MAX = 5000 };
 
-/* The options of JSON ingest, which docs/json.md describes. Every interface passes them on as
+/* The options of JSON ingest, which docs/writing.md describes. Every interface passes them on as
  * text. */
 enum json_option {
     JSON_OPTION_MISSING,
