@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "node/member/checkpoint/member_checkpoint.h"
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
@@ -666,4 +667,20 @@ TEST(member_checkpoint, a_crash_at_any_call_loses_nothing_and_leaves_nothing_beh
     for (unsigned level = 1; level <= 3; level++) {
         EXPECT(crash_everywhere(level) > 40);
     }
+}
+
+TEST(member_checkpoint, is_not_complete_before_the_control_file_is_written)
+{
+    struct solo s;
+    open_slow(&s, "0.5");
+    run_until_writing(&s);
+    s.hold[LANE_LOG] = true;
+    struct solo_ask hurry = {0};
+    member_checkpoint(s.member, solo_request(&hurry));
+    run_until_written(&s);
+    EXPECT_UINT(member_checkpoint_complete_index(s.member), 0);
+    s.hold[LANE_LOG] = false;
+    solo_run(&s, 0);
+    EXPECT_UINT(member_checkpoint_complete_index(s.member), checkpoint_index(&s));
+    solo_close(&s);
 }

@@ -53,6 +53,66 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
     solo_close(&s);
 }
 
+static void open_retiring(struct solo *s)
+{
+    solo_open(s, (struct solo_options){.wal_level = 2,
+                                       .cluster_version_new = CLUSTER_VERSION_5,
+                                       .checkpoint_step = 1});
+    EXPECT_OK(solo_make_table(s));
+    EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "1h"));
+    EXPECT_OK(solo_set(s, "ts.series.retire_min_count", "1"));
+}
+
+static void make_checkpoint(struct solo *s)
+{
+    struct solo_ask ask = {0};
+    member_checkpoint(s->member, solo_request(&ask));
+    solo_run(s, 0);
+    REQUIRE(ask.answered);
+}
+
+TEST(member_series, a_table_whose_writes_are_all_refused_has_room_a_day_later)
+{
+    const int64_t hour_us = INT64_C(3600000000);
+    const int64_t begin_us = 500000 * hour_us;
+    struct solo s;
+    open_retiring(&s);
+    fake_disk_set_wall(s.disk, begin_us);
+    EXPECT_OK(solo_set(&s, "ts.series.max_count", "20"));
+    EXPECT_OK(solo_write_series(&s, 1, 20));
+    make_checkpoint(&s);
+    solo_run(&s, 5000);
+    fake_disk_set_wall(s.disk, begin_us + 23 * hour_us);
+    solo_run(&s, 5000);
+    EXPECT_ERR(solo_write_key(&s, bytes_str("new"), 2), ERR_FULL);
+    fake_disk_set_wall(s.disk, begin_us + 25 * hour_us);
+    solo_run(&s, 5000);
+    EXPECT_OK(solo_write_key(&s, bytes_str("new"), 2));
+    EXPECT_INT(solo_count(&s), 21);
+    solo_close(&s);
+}
+
+TEST(member_series, near_the_limit_retirement_does_not_wait_for_a_slow_compaction)
+{
+    struct solo s;
+    open_retiring(&s);
+    long rows = 0;
+    for (int64_t i = 0; tsdb_compaction_index(member_tsdb(s.member)) == 0; i++, rows += 32) {
+        REQUIRE(i <= LIMIT_PARTS_PER_VGROUP);
+        EXPECT_OK(solo_write_series(&s, i, 32));
+        solo_run(&s, 60000);
+        make_checkpoint(&s);
+    }
+    EXPECT_OK(solo_set(&s, "ts.series.max_count", "32"));
+    EXPECT_ERR(solo_write_key(&s, bytes_str("new"), 1), ERR_FULL);
+    EXPECT(!member_compaction_is_complete(s.member));
+    EXPECT_OK(solo_set(&s, "ts.series.retire_min_count", "0"));
+    solo_run(&s, 3000);
+    EXPECT_OK(solo_write_key(&s, bytes_str("new"), 1));
+    EXPECT_INT(solo_count(&s), rows + 1);
+    solo_close(&s);
+}
+
 TEST(member_series, the_memory_budget_refuses_new_series)
 {
     struct solo s;

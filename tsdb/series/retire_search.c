@@ -50,10 +50,11 @@ struct found_table {
 struct retire_search {
     enum state state;
     uint64_t began_index;
-    uint64_t generation;        /* that of a found table, except for views and rewrites */
-    uint64_t memory_generation; /* the oldest in memory when this search began */
-    uint64_t next_generation;   /* the one that was active when this search began */
-    uint64_t erasure_index;     /* the last erasure request that a search has taken up */
+    uint64_t generation;             /* that of a found table, except for views and rewrites */
+    uint64_t memory_generation;      /* the oldest in memory when this search began */
+    uint64_t next_generation;        /* the one that was active when this search began */
+    uint64_t erasure_index;          /* the last erasure request that a search has taken up */
+    struct time_range near_limit_ms; /* the wall times of the current stay near a limit */
     bool erases;
     bool is_urgent;
     bool is_near_limit;
@@ -113,6 +114,7 @@ static void end_search(struct retire_search *s)
     }
     *s = (struct retire_search){.next_generation = s->next_generation,
                                 .erasure_index = s->erasure_index,
+                                .near_limit_ms = s->near_limit_ms,
                                 .wants_extra = s->wants_extra};
 }
 
@@ -126,6 +128,14 @@ void retire_search_close(struct retire_search *s)
     if (s != NULL) {
         end_search(s);
         mem_free(s);
+    }
+}
+
+void retire_search_observe(struct retire_search *s, uint64_t wall_ms, bool is_near_limit)
+{
+    s->near_limit_ms.last = (int64_t)wall_ms;
+    if (!is_near_limit || s->near_limit_ms.first == 0) {
+        s->near_limit_ms.first = (int64_t)wall_ms;
     }
 }
 
@@ -304,6 +314,9 @@ static int64_t cutoff_of(const struct retire_search *s, const struct tsdb *db,
     size_t count = takes_any(s, v, t) ? series_set_total(t->series) : series_set_count(t->series);
     if (after_ms == 0 || count < min_count(v) || table_time_unit_ns(t) == 0) {
         return INT64_MIN;
+    }
+    if (s->near_limit_ms.last - s->near_limit_ms.first >= after_ms) {
+        return rollup_time_at(t, s->near_limit_ms.last - after_ms);
     }
     int64_t newest = INT64_MIN;
     for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {

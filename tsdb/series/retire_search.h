@@ -24,6 +24,9 @@ struct retire_search;
 
 struct retire_search *retire_search_open(void);
 void retire_search_close(struct retire_search *s); /* NULL is fine */
+/* Tells the search the wall time, and whether the series are near a limit. A table whose writes are
+ * all refused gets no newer row. So after ts.series.retire_after near a limit, only the present counts. */
+void retire_search_observe(struct retire_search *s, uint64_t wall_ms, bool is_near_limit);
 /* Whether a search or its list needs another step. An erasure starts a search in this way. */
 bool retire_search_goes_on(const struct retire_search *s, const struct tsdb *db);
 /* Whether a step would begin a search that may find something. */

@@ -223,8 +223,8 @@ uint64_t member_compaction_that_joins(const struct member *m)
     if (m->db == NULL || index != tsdb_compaction_index(m->db)) {
         return 0; /* the currently planned compaction has not been started */
     }
+    bool can_repeat = peers_have_space(m) && !tier_mover_delays_merge(m);
     if (m->compaction.progress.whole) {
-        bool can_repeat = peers_have_space(m) && !tier_mover_delays_merge(m);
         return m->compaction.passed >= CHECKPOINTS_MAX || can_repeat ? index : 0;
     }
     /* With a corrupt part, a standalone node abandons the compaction inside the checkpoint. Cluster
@@ -234,9 +234,10 @@ uint64_t member_compaction_that_joins(const struct member *m)
     if (member_has_others(m) && (m->compaction.stuck || member_part_repair_is_due(m))) {
         return 0;
     }
-    return !m->compaction.stuck && (m->compaction.passed < CHECKPOINTS_MAX || !has_space(m))
-               ? 0
-               : index;
+    /* No series retires beside a compaction (rule Y6), and compactions grow with the data. */
+    bool is_overdue =
+        m->compaction.passed >= CHECKPOINTS_MAX || (can_repeat && member_series_must_retire(m));
+    return m->compaction.stuck || (is_overdue && has_space(m)) ? index : 0;
 }
 
 void member_compaction_forget(struct member *m)

@@ -117,6 +117,7 @@ static void tick_retiring(struct member *m)
     if (s->retiring == NULL) {
         s->retiring = retire_search_open();
     }
+    retire_search_observe(s->retiring, member_wall_ms(m), s->near_limit);
     if (s->woken_index != 0 && member_checkpoint_complete_index(m) >= s->woken_index) {
         s->woken_index = 0;
         retire_search_ask_extra(s->retiring);
@@ -189,6 +190,11 @@ bool member_series_can_remove(const struct member *m)
 {
     return m->db != NULL && (has_empty(m) || retired_list(m).size > 0) &&
            (tsdb_compaction_index(m->db) == 0 || member_compaction_that_joins(m) != 0);
+}
+
+bool member_series_must_retire(const struct member *m)
+{
+    return m->series.near_limit && retired_list(m).size > 0;
 }
 
 void member_series_retire_woken(struct member *m)

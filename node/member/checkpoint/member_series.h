@@ -38,6 +38,8 @@ void member_series_tick(struct member *m);
 void member_series_put_empty(const struct member *m, struct buf *checkpoint);
 /* Whether a checkpoint would remove or retire series now. */
 bool member_series_can_remove(const struct member *m);
+/* Whether ended series are ready to retire, and new series will soon be refused unless they do. */
+bool member_series_must_retire(const struct member *m);
 /* Retires the series that refreshes have woken, by a checkpoint, a search and another checkpoint.
  * 'retires_woken' is set until that has ended, whatever the search finds. */
 void member_series_retire_woken(struct member *m);
