@@ -55,9 +55,7 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
 
 static void open_retiring(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 2,
-                                       .cluster_version_new = CLUSTER_VERSION_5,
-                                       .checkpoint_step = 1});
+    solo_open(s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_5});
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "1h"));
     EXPECT_OK(solo_set(s, "ts.series.retire_min_count", "1"));
@@ -96,11 +94,11 @@ TEST(member_series, near_the_limit_retirement_does_not_wait_for_a_slow_compactio
 {
     struct solo s;
     open_retiring(&s);
+    s.member->compaction.retry_ms = UINT64_MAX; /* no step runs in the background */
     long rows = 0;
     for (int64_t i = 0; tsdb_compaction_index(member_tsdb(s.member)) == 0; i++, rows += 32) {
         REQUIRE(i <= LIMIT_PARTS_PER_VGROUP);
         EXPECT_OK(solo_write_series(&s, i, 32));
-        solo_run(&s, 60000);
         make_checkpoint(&s);
     }
     EXPECT_OK(solo_set(&s, "ts.series.max_count", "32"));
