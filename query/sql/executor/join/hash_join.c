@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The hash join. One input, the build side, is stored, with the rows of each key in a chain;
- * without keys there is one chain. The rows of the other input, the probe side, look up their
- * partners. If the join also has inequalities, a range index replaces long chains (range_index.h).
- * If it has equalities that cannot be keys, as below an OR, a match index does (match_index.h).
+/* The hash join. One input, the build side, is stored. The rows of the other input, the probe side,
+ * look up their partners in it (join_table.h).
  *
  * The plan may name the input that it expects to be smaller, which is read first. An estimate can
  * be wrong, so if that input goes on for long, the join reads both in turn. The one that ends first
@@ -16,12 +14,8 @@
  * one frequent key, its build side is loaded piece by piece, and its probe side is read once for
  * each piece. */
 #include <math.h>
-#include <stdatomic.h>
 
-#include "sql/executor/join/joins.h"
-#include "sql/executor/join/key_ranks.h"
-#include "sql/executor/join/range_index.h"
-#include "sql/executor/match_index.h"
+#include "sql/executor/join/join_table.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
@@ -29,21 +23,10 @@ enum {
     LINKS_SIZE = 48,
     /* Bytes per row when key ranks replace the hash table: chains and match flag. */
     RANKED_LINKS_SIZE = 9,
-    /* Candidates that a semi, anti or mark join tries for a row before checking for a match. */
-    FIRST_TRIES = 16,
     ESTIMATE_SLACK =
         8, /* by this factor an input may exceed its estimate and still be read first */
     /* Loading a partition in up to this many pieces is cheaper than partitioning again. */
     PIECES_MAX = 3,
-};
-
-/* Which rows of a side have a join partner. Kept only for an input with 'notes_matches'. */
-struct matches {
-    /* NULL: not tracked. Parallel copies of an outer join share the build side's flags. */
-    atomic_bool *matched;
-    size_t count;   /* the rows to check for a missing partner */
-    size_t checked; /* rows already checked */
-    size_t found;   /* build side only: number of rows with a partner */
 };
 
 struct join {
@@ -52,25 +35,7 @@ struct join {
     struct sql_join_input *build;
     struct sql_join_input *probe;
 
-    struct sql_key_table keys;
-    struct sql_key_ranks ranks; /* used instead of 'keys', if built */
-    size_t key_count;
-    struct sql_arena links; /* holds the ranks, the next two arrays and the matches */
-    uint32_t *heads;        /* by key: its first build row */
-    uint32_t *chain;        /* by build row: the next row of its key */
-    bool is_unique;         /* all build keys are distinct, so a key's number is its build row */
-    bool is_borrowed;       /* the build side belongs to another operator (sql_slices.h) */
-    struct matches build_matches;
-    struct sql_range_index *index; /* in 'links'; used instead of the chains unless it is NULL */
-    const struct sql_match_index *match_index; /* in 'links'; may be NULL */
-
-    struct matches probe_matches; /* for the current probe batch */
-    uint32_t *numbers;            /* key number of each row of the probe batch */
-    bool has_one_key;             /* all rows of the batch have the key numbers[0] */
-    uint32_t row;                 /* next probe row to pair */
-    uint32_t next; /* next build row for 'row'; SQL_NO_ROW: its chain is not started */
-    struct sql_range_search search;
-    struct sql_match_search *match_search; /* replaces the chains for this batch; may be NULL */
+    struct sql_join_table table;
     bool probe_ended;
     struct sql_pairs pairs;
 
@@ -81,31 +46,6 @@ struct join {
     uint8_t *ever_matched;
     uint64_t probed; /* probe rows recorded in 'ever_matched' for the current piece */
 };
-
-static bool is_matched(const struct matches *m, size_t row)
-{
-    return atomic_load_explicit(&m->matched[row], memory_order_relaxed);
-}
-
-static void set_matched(struct matches *m, size_t row)
-{
-    atomic_store_explicit(&m->matched[row], true, memory_order_relaxed);
-}
-
-/* Marks a row as matched. Writes the flag only once, because threads that write to the same cache
- * line stall each other. */
-static void count_match(struct matches *m, size_t row)
-{
-    if (!is_matched(m, row)) {
-        set_matched(m, row);
-        m->found++;
-    }
-}
-
-static struct matches matches_new(struct sql_arena *a, size_t count)
-{
-    return (struct matches){.matched = sql_new(a, count, sizeof(atomic_bool)), .count = count};
-}
 
 /* --- the build side --- */
 
@@ -133,20 +73,6 @@ static bool is_full(const struct join *j, const struct sql_join_input *build)
     return sql_spill_wanted(j->op.run->context, size_held(j, build), 0);
 }
 
-/* Puts the number of each row's key into the chain, and returns the count of keys. */
-static size_t number_keys(struct join *j)
-{
-    if (j->build->key_count == 0) {
-        return 1;
-    }
-    if (j->build->key_count == 1 &&
-        sql_key_ranks_build(&j->ranks, &j->links, &j->build->rows, j->chain)) {
-        return j->ranks.key_count;
-    }
-    sql_join_add_keys(j->build, &j->keys, j->chain);
-    return j->keys.keys.count;
-}
-
 static bool tests_build_side(const struct join *j)
 {
     return j->op.plan->test != SQL_TEST_NONE && j->probe->is_right;
@@ -154,40 +80,9 @@ static bool tests_build_side(const struct join *j)
 
 static void link_rows(struct join *j)
 {
-    struct sql_join_input *build = j->build;
-    size_t count = build->rows.count;
-    j->chain = sql_new(&j->links, count, sizeof *j->chain);
-    j->key_count = number_keys(j);
-    j->is_unique = j->key_count == count;
-    j->match_index = sql_join_index_matches(&j->links, build, j->chain, j->key_count);
-    if (j->match_index == NULL) {
-        j->index = sql_range_index_build(&j->links, build, j->chain, j->key_count);
-    }
-    if (!j->is_unique && j->index == NULL && !sql_failed(j->op.run->context)) {
-        size_t size = j->key_count * sizeof *j->heads;
-        j->heads = memset(sql_take(&j->links, size), 0xff, size);
-        for (size_t row = count; row-- > 0;) {
-            uint32_t key = j->chain[row];
-            j->chain[row] = j->heads[key];
-            j->heads[key] = (uint32_t)row;
-        }
-    }
-    if (build->notes_matches) {
-        j->build_matches = matches_new(&j->links, count);
-    }
+    sql_join_table_init(&j->table, j->build, j->probe);
     j->probe_ended = false;
     j->probed = 0;
-}
-
-static void forget_build_side(struct join *j)
-{
-    j->build_matches = (struct matches){0};
-    j->ranks = (struct sql_key_ranks){0};
-    j->index = NULL;
-    j->match_index = NULL;
-    sql_key_table_deinit(&j->keys);
-    sql_arena_deinit(&j->links);
-    sql_join_forget(j->build);
 }
 
 static void choose_build_side(struct join *j, bool is_right)
@@ -200,8 +95,6 @@ static void prepare(struct join *j)
 {
     struct sql_operator *op = &j->op;
     const struct sql_plan *plan = op->plan;
-    j->links.context = op->run->context;
-    j->next = SQL_NO_ROW;
     sql_join_input_init(&j->inputs[0], op, false, plan->values);
     sql_join_input_init(&j->inputs[1], op, true, plan->right_values);
 }
@@ -345,7 +238,8 @@ static bool start_part(struct join *j)
  * none. */
 static bool start_round(struct join *j)
 {
-    forget_build_side(j);
+    sql_join_table_deinit(&j->table);
+    sql_join_forget(j->build);
     if (j->unloaded > 0) {
         load_piece(j);
         if (j->probe->spill != NULL) {
@@ -370,12 +264,12 @@ static bool start_round(struct join *j)
  * if no piece has a partner, which is known at the last piece. */
 static void merge_matches(struct join *j)
 {
-    struct matches *m = &j->probe_matches;
+    struct sql_matches *m = &j->table.probe_matches;
     for (size_t row = 0; row < m->count; row++, j->probed++) {
         uint8_t bit = (uint8_t)(1U << (j->probed % 8));
-        j->ever_matched[j->probed / 8] |= is_matched(m, row) ? bit : 0;
+        j->ever_matched[j->probed / 8] |= sql_is_matched(m, row) ? bit : 0;
         if ((j->ever_matched[j->probed / 8] & bit) != 0) {
-            set_matched(m, row);
+            sql_set_matched(m, row);
         }
     }
     if (j->unloaded > 0) {
@@ -385,159 +279,13 @@ static void merge_matches(struct join *j)
 
 /* --- the probe side --- */
 
-/* Whether all rows of the batch have the same key. That is common for tags, because the rows of a
- * series come in long runs. */
-static bool has_one_key(const struct sql_join_input *in)
-{
-    bool same = true;
-    for (uint32_t i = 0; i < in->key_count && same; i++) {
-        struct sql_vector v = in->batch[i];
-        same = v.nulls == NULL &&
-               memcmp(v.values, v.values + 1, (in->count - 1) * sizeof *v.values) == 0;
-    }
-    return same;
-}
-
-static void look_up_batch(struct join *j)
-{
-    struct sql_join_input *in = j->probe;
-    struct sql_arena *a = &in->evaluator.scratch;
-    if (in->notes_matches) {
-        j->probe_matches = matches_new(a, in->count);
-    }
-    j->has_one_key = has_one_key(in);
-    size_t count = j->has_one_key ? 1 : in->count;
-    j->numbers = sql_new(a, count, sizeof *j->numbers);
-    if (j->ranks.words != NULL) {
-        sql_key_ranks_find(&j->ranks, in->batch[0].values, count, j->numbers);
-    } else if (in->key_count > 0) {
-        sql_key_table_find(&j->keys, in->batch, count, false, j->numbers);
-    }
-    for (uint32_t i = 0; i < in->key_count; i++) {
-        for (size_t row = 0; in->batch[i].nulls != NULL && row < count; row++) {
-            if (in->batch[i].nulls[row] != 0) {
-                j->numbers[row] = SQL_NO_ROW;
-            }
-        }
-    }
-    if (j->index != NULL && !sql_failed(a->context)) {
-        j->search = sql_range_search_batch(j->index, in, j->numbers, j->has_one_key);
-    }
-    j->match_search = sql_join_search_matches(j->match_index, in);
-}
-
 static void load_probe(struct join *j)
 {
     j->probe_ended = !sql_join_advance(j->probe);
-    j->row = 0;
-    j->probe_matches = (struct matches){0};
+    j->table.probe_matches = (struct sql_matches){0};
     if (!j->probe_ended) {
-        look_up_batch(j);
+        sql_join_table_look_up(&j->table);
     }
-}
-
-static void pair_with_unique(struct join *j, struct sql_pairs *p)
-{
-    size_t count = j->probe->count;
-    size_t found = 0;
-    if (j->has_one_key) {
-        p->form = SQL_PARTNERS_SAME;
-        p->partners[0] = j->numbers[0];
-        found = j->numbers[0] != SQL_NO_ROW ? count : 0;
-    }
-    for (uint32_t row = 0; !j->has_one_key && row < count; row++) {
-        p->rows[found] = row;
-        p->partners[found] = j->numbers[row];
-        found += j->numbers[row] != SQL_NO_ROW ? 1 : 0;
-    }
-    p->count = found;
-    p->is_whole = found == count;
-    j->row = (uint32_t)count;
-}
-
-static void pair_with_chains(struct join *j, struct sql_pairs *p)
-{
-    while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
-        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
-        uint32_t next = j->next == SQL_NO_ROW && key != SQL_NO_ROW ? j->heads[key] : j->next;
-        for (; next != SQL_NO_ROW && p->count < SQL_LIMIT_BATCH_ROWS; next = j->chain[next]) {
-            sql_pairs_add(p, j->row, next);
-        }
-        j->next = next;
-        j->row += next == SQL_NO_ROW ? 1 : 0;
-    }
-}
-
-/* Lists candidate pairs for a semi, anti or mark join whose left rows are the probe side. Stops
- * early at a row with many candidates, so that an early match saves testing the rest. */
-static void pair_tested_probe(struct join *j, struct sql_pairs *p)
-{
-    bool needs_one = j->op.plan->conditions.count == 0;
-    while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
-        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
-        bool begins = j->next == SQL_NO_ROW;
-        uint32_t next = begins && key != SQL_NO_ROW ? j->heads[key] : j->next;
-        size_t end = sql_batch_size(begins ? p->count + FIRST_TRIES : SIZE_MAX);
-        if (is_matched(&j->probe_matches, j->row)) {
-            next = SQL_NO_ROW;
-        }
-        for (; next != SQL_NO_ROW && p->count < end;
-             next = needs_one ? SQL_NO_ROW : j->chain[next]) {
-            sql_pairs_add(p, j->row, next);
-        }
-        j->next = next;
-        if (next != SQL_NO_ROW) {
-            return;
-        }
-        j->row++;
-    }
-}
-
-/* Lists candidate pairs for a semi, anti or mark join whose left rows are the build side. Rows that
- * already have a match are removed from their chains. */
-static void pair_tested_build(struct join *j, struct sql_pairs *p)
-{
-    while (j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS) {
-        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
-        uint32_t *link = j->next == SQL_NO_ROW && key != SQL_NO_ROW ? &j->heads[key] : &j->next;
-        while (*link != SQL_NO_ROW && p->count < SQL_LIMIT_BATCH_ROWS) {
-            if (is_matched(&j->build_matches, *link)) {
-                *link = j->chain[*link];
-            } else {
-                sql_pairs_add(p, j->row, *link);
-                link = &j->chain[*link];
-            }
-        }
-        j->next = *link;
-        j->row += j->next == SQL_NO_ROW ? 1 : 0;
-    }
-}
-
-/* Lists the candidates of the match index. A test stops early, as in pair_tested_probe(). */
-static void pair_with_matches(struct join *j, struct sql_pairs *p)
-{
-    bool is_test = j->op.plan->test != SQL_TEST_NONE;
-    for (; j->row < j->probe->count && p->count < SQL_LIMIT_BATCH_ROWS; j->row++) {
-        uint32_t key = j->numbers[j->has_one_key ? 0 : j->row];
-        bool begins = j->next == SQL_NO_ROW;
-        size_t end = sql_batch_size(begins && is_test ? p->count + FIRST_TRIES : SIZE_MAX);
-        if (key == SQL_NO_ROW || (is_test && is_matched(&j->probe_matches, j->row))) {
-            j->next = SQL_NO_ROW;
-        } else if (begins) {
-            j->next = sql_match_first(j->match_search, j->row, key);
-        }
-        for (; j->next != SQL_NO_ROW && p->count < end; j->next = sql_match_next(j->match_search)) {
-            sql_pairs_add(p, j->row, j->next);
-        }
-        if (j->next != SQL_NO_ROW) {
-            return;
-        }
-    }
-}
-
-static struct sql_stored_side stored_side(const struct join *j)
-{
-    return (struct sql_stored_side){j->build, &j->build->rows};
 }
 
 /* Gives each row of the batch its only partner or none, so that the rows keep their order. */
@@ -553,59 +301,23 @@ static void pad_in_place(struct join *j, struct sql_pairs *p)
     p->count = count;
     p->is_whole = true;
     p->form = SQL_PARTNERS_LISTED;
-    j->probe_matches.checked = count;
-}
-
-static void pair_in_range(struct join *j, struct sql_pairs *p)
-{
-    if (j->op.plan->test == SQL_TEST_NONE) {
-        sql_range_pair_all(&j->search, p);
-    } else if (j->probe->is_right) {
-        sql_range_pair_unmatched(&j->search, j->build_matches.matched, p);
-    } else {
-        sql_range_pair_some(&j->search, j->probe_matches.matched, p);
-    }
-    j->row = j->search.row;
-}
-
-static void find_pairs(struct join *j, struct sql_pairs *p)
-{
-    if (j->index != NULL) {
-        pair_in_range(j, p);
-    } else if (j->match_search != NULL) {
-        pair_with_matches(j, p);
-    } else if (j->is_unique) {
-        pair_with_unique(j, p);
-    } else if (j->op.plan->test == SQL_TEST_NONE) {
-        pair_with_chains(j, p);
-    } else if (j->probe->is_right) {
-        pair_tested_build(j, p);
-    } else {
-        pair_tested_probe(j, p);
-    }
-    sql_pairs_filter_by(p, j->probe, stored_side(j),
-                        j->index != NULL ? j->search.conditions : j->op.plan->conditions);
+    j->table.probe_matches.checked = count;
 }
 
 static void find_matches(struct join *j, struct sql_pairs *p)
 {
-    find_pairs(j, p);
-    for (size_t i = 0; j->probe_matches.matched != NULL && i < p->count; i++) {
-        set_matched(&j->probe_matches, sql_pair_row(p, i));
-    }
-    for (size_t i = 0; j->build_matches.matched != NULL && i < p->count; i++) {
-        count_match(&j->build_matches, sql_pair_partner(p, i));
-    }
-    if (j->probe_matches.matched != NULL && j->ever_matched != NULL && j->row == j->probe->count) {
+    sql_join_table_pair(&j->table, p);
+    if (j->table.probe_matches.matched != NULL && j->ever_matched != NULL &&
+        j->table.row == j->probe->count) {
         merge_matches(j);
     }
     if (j->op.plan->test != SQL_TEST_NONE) {
         sql_pairs_clear(p);
         /* Once every left row has a match, the rest of the right input cannot change the result. */
         j->probe_ended |= j->probe->is_right && j->parts.levels == NULL &&
-                          j->build_matches.found == j->build_matches.count &&
+                          j->table.build_matches.found == j->table.build_matches.count &&
                           !j->op.run->program->has_effects;
-    } else if (j->op.plan->is_subquery && j->is_unique && j->probe->keeps_unmatched &&
+    } else if (j->op.plan->is_subquery && j->table.is_unique && j->probe->keeps_unmatched &&
                j->ever_matched == NULL && p->count < j->probe->count) {
         pad_in_place(j, p);
     }
@@ -615,19 +327,19 @@ static void find_matches(struct join *j, struct sql_pairs *p)
  * lists the rows that the join outputs. */
 static void pad(struct join *j, bool is_probe, struct sql_pairs *p)
 {
-    struct matches *m = is_probe ? &j->probe_matches : &j->build_matches;
+    struct sql_matches *m = is_probe ? &j->table.probe_matches : &j->table.build_matches;
     enum sql_join_test test = j->op.plan->test;
     size_t first = m->checked;
     for (; m->checked < m->count && p->count < SQL_LIMIT_BATCH_ROWS; m->checked++) {
         uint32_t row = (uint32_t)m->checked;
-        if (test == SQL_TEST_MARK || is_matched(m, row) == (test == SQL_TEST_SEMI)) {
+        if (test == SQL_TEST_MARK || sql_is_matched(m, row) == (test == SQL_TEST_SEMI)) {
             sql_pairs_add(p, is_probe ? row : SQL_NO_ROW, is_probe ? SQL_NO_ROW : row);
         }
     }
     if (test == SQL_TEST_MARK) {
         union sql_value *marks = sql_take(&j->op.scratch, p->count * sizeof *marks);
         for (size_t i = 0; i < p->count; i++) {
-            marks[i].integer = is_matched(m, first + i);
+            marks[i].integer = sql_is_matched(m, first + i);
         }
         sql_emit(&j->op, j->op.plan->defined.items[0], (struct sql_vector){marks, NULL}, SQL_BOOL,
                  p->count);
@@ -643,35 +355,14 @@ static void borrow_build_side(struct sql_operator *op, struct sql_operator *copy
     prepare(j);
     choose_build_side(j, own->build->is_right);
     sql_rows_deinit(&j->build->rows);
-    j->is_borrowed = true;
     j->build->rows = own->build->rows;
-    j->keys = own->keys;
-    j->ranks = own->ranks;
-    j->key_count = own->key_count;
-    j->heads = own->heads;
-    j->chain = own->chain;
-    j->index = own->index;
-    j->match_index = own->match_index;
-    j->is_unique = own->is_unique;
-}
-
-static uint32_t *copy_links(struct join *j, const uint32_t *links, size_t count)
-{
-    return memcpy(sql_take(&j->links, count * sizeof *links), links, count * sizeof *links);
+    sql_join_table_borrow(&j->table, &own->table, j->build, j->probe);
 }
 
 static void fork_test(struct sql_operator *op, struct sql_operator *copy)
 {
-    struct join *j = (struct join *)copy;
     borrow_build_side(op, copy);
-    size_t count = j->build->rows.count;
-    j->build_matches = matches_new(&j->links, count);
-    if (j->index != NULL) {
-        j->index = sql_range_index_fork(&j->links, j->index);
-    } else if (!j->is_unique) {
-        j->heads = copy_links(j, j->heads, j->key_count);
-        j->chain = copy_links(j, j->chain, count);
-    }
+    sql_join_table_fork_matches(&((struct join *)copy)->table);
 }
 
 /* Probes with one batch of a slice. Returns SIZE_MAX to stop the other threads once all build rows
@@ -680,22 +371,17 @@ static size_t test_slice_batch(struct sql_operator *op, size_t count)
 {
     struct join *j = (struct join *)op;
     sql_join_take_pulled(j->probe, count);
-    look_up_batch(j);
-    for (j->row = 0; j->row < count && sql_continue(op->run->context);) {
+    sql_join_table_look_up(&j->table);
+    while (j->table.row < count && sql_continue(op->run->context)) {
         sql_arena_reset(&op->scratch);
         find_matches(j, &j->pairs);
     }
-    return j->probe_ended && !j->is_borrowed ? SIZE_MAX : 0;
+    return j->probe_ended && !j->table.is_borrowed ? SIZE_MAX : 0;
 }
 
 static void merge_test(struct sql_operator *op, struct sql_operator *copy)
 {
-    const struct matches *found = &((const struct join *)copy)->build_matches;
-    for (size_t row = 0; row < found->count; row++) {
-        if (is_matched(found, row)) {
-            count_match(&((struct join *)op)->build_matches, row);
-        }
-    }
+    sql_join_table_merge_matches(&((struct join *)op)->table, &((struct join *)copy)->table);
 }
 
 /* Enables parallel probing for a semi, anti or mark join. The build side must have been read first,
@@ -706,7 +392,8 @@ static void allow_tests_in_slices(struct join *j)
         .add = test_slice_batch, .merge = merge_test, .fork = fork_test};
     const struct sql_context *c = j->op.run->context;
     size_t core_count = c->settings->helpers != NULL ? c->settings->helpers->core_count : 1;
-    size_t fork_size = j->build->rows.count * (1 + ((j->is_unique ? 1 : 2) * sizeof *j->chain));
+    size_t fork_size =
+        j->build->rows.count * (1 + ((j->table.is_unique ? 1 : 2) * sizeof *j->table.chain));
     if (tests_build_side(j) && j->op.plan->build == SQL_KEYS_OF_LEFT && j->parts.levels == NULL &&
         fork_size * core_count < sql_memory_left(c) / 2) {
         j->probe->reducer = &reducer;
@@ -728,19 +415,19 @@ static size_t join_next(struct sql_operator *op)
     while (p->count == 0 && sql_continue(op->run->context)) {
         sql_arena_reset(&op->scratch);
         sql_pairs_clear(p);
-        if (j->row < j->probe->count) {
+        if (j->table.row < j->probe->count) {
             find_matches(j, p);
-        } else if (j->probe_matches.checked < j->probe_matches.count) {
+        } else if (j->table.probe_matches.checked < j->table.probe_matches.count) {
             pad(j, true, p);
         } else if (!j->probe_ended) {
             load_probe(j);
-        } else if (j->build_matches.checked < j->build_matches.count) {
+        } else if (j->table.build_matches.checked < j->table.build_matches.count) {
             pad(j, false, p);
         } else if (j->probe->stays_open || !start_round(j)) {
             break;
         }
     }
-    return sql_pairs_emit(p, j->probe, stored_side(j));
+    return sql_pairs_emit(p, j->probe, (struct sql_stored_side){j->build, &j->build->rows});
 }
 
 struct sql_operator *sql_join_divided_input(const struct sql_operator *op)
@@ -765,10 +452,10 @@ void sql_join_fork(struct sql_operator *op, struct sql_operator *copy, struct sq
     struct join *j = (struct join *)copy;
     *(own->probe->is_right ? &copy->right : &copy->left) = input;
     borrow_build_side(op, copy);
-    own->build_matches.checked = own->build_matches.count;
-    j->build_matches = own->build_matches;
+    own->table.build_matches.checked = own->table.build_matches.count;
+    j->table.build_matches = own->table.build_matches;
     if (is_last) {
-        j->build_matches.checked = 0;
+        j->table.build_matches.checked = 0;
     }
     j->probe->stays_open = true;
     own->probe->stays_open = true;
@@ -778,15 +465,13 @@ void sql_join_fork(struct sql_operator *op, struct sql_operator *copy, struct sq
 static void join_close(struct sql_operator *op)
 {
     struct join *j = (struct join *)op;
-    if (j->is_borrowed) {
+    if (j->table.is_borrowed) {
         j->build->rows = (struct sql_rows){0};
-        j->keys = (struct sql_key_table){0};
     }
     sql_join_input_deinit(&j->inputs[0]);
     sql_join_input_deinit(&j->inputs[1]);
     sql_join_parts_deinit(&j->parts);
-    sql_key_table_deinit(&j->keys);
-    sql_arena_deinit(&j->links);
+    sql_join_table_deinit(&j->table);
     sql_free(op->run->context, j->ever_matched);
 }
 

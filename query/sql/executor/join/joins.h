@@ -3,7 +3,7 @@
  * stored rows of the other input.
  *
  *   hash_join.c      any join; join_parts.c divides its inputs on disk if neither fits in memory
- *   range_index.h    lets the hash join search by inequalities
+ *   join_table.h     finds the partners for the hash join, by keys, ranges or other equalities
  *   merge_join.c     sorted inputs, where a left row has at most one partner
  *   lateral_join.c   a right input that depends on the left row
  *   batched_join.c   the same, with one run of the right input for many left rows */
