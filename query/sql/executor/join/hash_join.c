@@ -12,10 +12,11 @@
  * If memory runs out before either input ends, both inputs go to disk in parts, which are joined
  * one by one. A part that is still too large is divided again. Where that does not help, as with
  * one frequent key, its build side is loaded piece by piece, and its probe side is read once for
- * each piece. */
+ * each piece. A range join with many pieces reads only the probe rows near each (range_zones.h). */
 #include <math.h>
 
 #include "sql/executor/join/join_table.h"
+#include "sql/executor/join/range_zones.h"
 #include "sql/executor/sql_slices.h"
 
 enum {
@@ -27,6 +28,8 @@ enum {
         8, /* by this factor an input may exceed its estimate and still be read first */
     /* Loading a partition in up to this many pieces is cheaper than partitioning again. */
     PIECES_MAX = 3,
+    /* With up to this many pieces, reading the whole probe side for each is cheaper than sorting. */
+    UNSORTED_PIECES_MAX = 6,
 };
 
 struct join {
@@ -214,11 +217,49 @@ static void load_piece(struct join *j)
     j->unloaded -= j->build->rows.count;
 }
 
+/* Judges by the first piece, which must be loaded. */
+static bool needs_zones(const struct join *j)
+{
+    if (j->op.plan->range == NULL || j->build->rows.count == 0) {
+        return false;
+    }
+    size_t held = size_held(j, j->build);
+    uint64_t size = held / j->build->rows.count * spilled_count(j->build);
+    return size / UNSORTED_PIECES_MAX > sql_spill_budget(j->op.run->context, held, 0);
+}
+
+static void make_zones(struct join *j)
+{
+    const struct sql_plan *plan = j->op.plan;
+    sql_zones_make(j->build);
+    sql_zones_make(j->probe);
+    /* A piece of tested rows is finished once all have a partner, however wide their ranges are.
+ * Further conditions beside an open range may need a match index on the right rows. */
+    if (plan->test != SQL_TEST_NONE && (plan->range->is_closed || plan->range->rest.count == 0)) {
+        choose_build_side(j, false);
+    }
+}
+
+static void rewind_probe_side(struct join *j)
+{
+    struct sql_join_input *probe = j->probe;
+    if (probe->zones != NULL) {
+        /* The last piece also outputs the probe rows by their matches with earlier pieces. */
+        bool needs_all = j->unloaded == 0 && probe->notes_matches;
+        sql_zones_rewind(probe->zones, needs_all ? NULL : j->build->zones);
+        probe->ended = false;
+    } else if (probe->spill != NULL) {
+        sql_spill_rewind(probe->spill);
+        probe->ended = false;
+    }
+}
+
 /* Loads the build side of the current partition. Returns false if it was too large and has been
  * partitioned again. */
 static bool start_part(struct join *j)
 {
-    choose_build_side(j, spilled_count(&j->inputs[1]) <= spilled_count(&j->inputs[0]));
+    const uint64_t counts[] = {spilled_count(&j->inputs[0]), spilled_count(&j->inputs[1])};
+    choose_build_side(j, counts[1] <= counts[0]);
     uint64_t count = spilled_count(j->build);
     j->unloaded = count;
     load_piece(j);
@@ -227,8 +268,14 @@ static bool start_part(struct join *j)
         sql_join_divide(&j->parts, j->inputs);
         return false;
     }
+    if (needs_zones(j)) {
+        make_zones(j);
+        j->unloaded = counts[j->build->is_right];
+        load_piece(j);
+        rewind_probe_side(j);
+    }
     if (j->unloaded > 0 && j->probe->notes_matches) {
-        size_t size = (spilled_count(j->probe) / 8) + 1;
+        size_t size = (counts[j->probe->is_right] / 8) + 1;
         j->ever_matched = memset(sql_resize(j->op.run->context, NULL, size), 0, size);
     }
     return true;
@@ -240,12 +287,10 @@ static bool start_round(struct join *j)
 {
     sql_join_table_deinit(&j->table);
     sql_join_forget(j->build);
+    j->probe->count = 0; /* a test may have stopped before the end of the probe side */
     if (j->unloaded > 0) {
         load_piece(j);
-        if (j->probe->spill != NULL) {
-            sql_spill_rewind(j->probe->spill);
-            j->probe->ended = false;
-        }
+        rewind_probe_side(j);
         link_rows(j);
         return true;
     }
@@ -265,6 +310,9 @@ static bool start_round(struct join *j)
 static void merge_matches(struct join *j)
 {
     struct sql_matches *m = &j->table.probe_matches;
+    if (j->probe->zones != NULL) {
+        j->probed = sql_zones_position(j->probe->zones);
+    }
     for (size_t row = 0; row < m->count; row++, j->probed++) {
         uint8_t bit = (uint8_t)(1U << (j->probed % 8));
         j->ever_matched[j->probed / 8] |= sql_is_matched(m, row) ? bit : 0;
@@ -314,7 +362,7 @@ static void find_matches(struct join *j, struct sql_pairs *p)
     if (j->op.plan->test != SQL_TEST_NONE) {
         sql_pairs_clear(p);
         /* Once every left row has a match, the rest of the right input cannot change the result. */
-        j->probe_ended |= j->probe->is_right && j->parts.levels == NULL &&
+        j->probe_ended |= j->probe->is_right &&
                           j->table.build_matches.found == j->table.build_matches.count &&
                           !j->op.run->program->has_effects;
     } else if (j->op.plan->is_subquery && j->table.is_unique && j->probe->keeps_unmatched &&

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads one input of a join, from its operator or from a file. */
-#include "sql/executor/join/joins.h"
+#include "sql/executor/join/range_zones.h"
 #include "tsdb/codec/column_loops.h"
 
 static bool reads_column(const struct sql_expr *e, const struct sql_expr *column)
@@ -55,6 +55,7 @@ void sql_join_input_deinit(struct sql_join_input *in)
     in->join->run->notices[in->join->plan->id] = (struct sql_notice){0};
     sql_slices_deinit(&in->slices);
     sql_spill_close(in->spill);
+    sql_zones_close(in->zones);
     sql_rows_deinit(&in->rows);
     sql_key_table_deinit(&in->announced);
     sql_arena_deinit(&in->evaluator.arena);
@@ -81,6 +82,8 @@ static bool read_batch(struct sql_join_input *in)
     in->count = 0;
     if (!in->ended && in->spill != NULL) {
         in->count = sql_spill_read(in->spill, &in->batch);
+    } else if (!in->ended && in->zones != NULL) {
+        in->count = sql_zones_read(in->zones, &in->batch);
     } else if (!in->ended) {
         pull_batch(in);
     }

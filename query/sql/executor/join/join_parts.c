@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Partitions both inputs of a hash join on disk, so that rows with equal keys get the same
  * partition number. */
-#include "sql/executor/join/joins.h"
+#include "sql/executor/join/range_zones.h"
 
 struct sql_join_level {
     struct sql_partitions sides[2];
@@ -57,6 +57,8 @@ void sql_join_divide(struct sql_join_parts *p, struct sql_join_input inputs[2])
 static void read_from(struct sql_join_input *in, struct sql_spill *spill)
 {
     sql_spill_close(in->spill);
+    sql_zones_close(in->zones);
+    in->zones = NULL;
     in->spill = spill;
     in->ended = spill == NULL;
     in->count = 0;

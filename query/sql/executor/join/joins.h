@@ -34,7 +34,8 @@ struct sql_join_input {
 
     /* owned; if not NULL, rows are read from it instead of the child operator. */
     struct sql_spill *spill;
-    bool ended; /* no row is left to read */
+    struct sql_zones *zones; /* owned; if not NULL, it has replaced 'spill' (range_zones.h) */
+    bool ended;              /* no row is left to read */
     /* Keep the child operator open at its end, because parallel copies use its data
      * (sql_slices.h). */
     bool stays_open;

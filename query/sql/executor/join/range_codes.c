@@ -4,6 +4,7 @@
 
 #include "sql/executor/sort/sort_keys.h"
 #include "sql/executor/trial.h"
+#include "tsdb/codec/column_loops.h"
 
 static size_t side_of(const struct sql_join_input *in)
 {
@@ -12,9 +13,8 @@ static size_t side_of(const struct sql_join_input *in)
 
 /* --- values --- */
 
-/* Evaluates the input's value of a bound for a batch. Returns false if that fails. */
-static bool try_values(const struct sql_range_bound *bound, struct sql_join_input *in,
-                       const struct sql_vector *batch, size_t count, struct sql_vector *out)
+bool sql_range_try_values(const struct sql_range_bound *bound, struct sql_join_input *in,
+                          const struct sql_vector *batch, size_t count, struct sql_vector *out)
 {
     sql_join_emit_batch(in, batch, count);
     return sql_try_eval(&in->evaluator, bound->values[side_of(in)], count, out);
@@ -51,7 +51,8 @@ void sql_range_coder_init(struct sql_range_coder *coder, struct sql_arena *a,
     for (size_t first = 0; first < build->rows.count; first += SQL_LIMIT_BATCH_ROWS) {
         size_t count = sql_batch_size(build->rows.count - first);
         struct sql_vector v = {0};
-        bool is_known = try_values(bound, build, sql_join_stored_batch(build, first), count, &v);
+        bool is_known =
+            sql_range_try_values(bound, build, sql_join_stored_batch(build, first), count, &v);
         for (size_t i = 0; is_known && i < count; i++) {
             if (!sql_is_null(v, i)) {
                 values[coder->sorted_count++] =
@@ -139,7 +140,7 @@ bool sql_range_encode(const struct sql_range_coder *coder, struct sql_join_input
     bool is_build = side == coder->build_side;
     int64_t matches_all = is_build ? SQL_CODE_MIN : SQL_CODE_MAX;
     struct sql_vector v = {0};
-    if (bound == NULL || !try_values(bound, in, batch.vectors, batch.count, &v)) {
+    if (bound == NULL || !sql_range_try_values(bound, in, batch.vectors, batch.count, &v)) {
         for (size_t i = 0; i < batch.count; i++) {
             batch.codes[i] = matches_all;
         }
@@ -164,31 +165,72 @@ bool sql_range_encode(const struct sql_range_coder *coder, struct sql_join_input
 
 /* --- extremes --- */
 
-/* Returns the least restrictive value of a bound as an array of at most one item. Returns NULL if a
- * row restricts nothing. */
+void sql_extreme_widen(const struct sql_range_bound *bound, size_t side, struct sql_extreme *e,
+                       struct sql_extreme more)
+{
+    int wider = (sql_bound_comparison(bound, side) & SQL_LESS) != 0 ? -1 : 1;
+    bool are_values = e->kind == SQL_EXTREME_VALUE && more.kind == SQL_EXTREME_VALUE;
+    if (are_values ? compare(bound->values[0]->type, more.value, e->value) == wider
+                   : more.kind > e->kind) {
+        *e = more;
+    }
+}
+
+struct sql_extreme sql_extreme_of_batch(const struct sql_range_bound *bound,
+                                        struct sql_join_input *in, const struct sql_vector *batch,
+                                        size_t count)
+{
+    size_t side = side_of(in);
+    struct sql_vector v = {0};
+    if (!sql_range_try_values(bound, in, batch, count, &v)) {
+        return (struct sql_extreme){.kind = SQL_EXTREME_ANY};
+    }
+    bool has_null = v.nulls != NULL && memchr(v.nulls, 1, count) != NULL;
+    if (has_null && bound->is_open[side]) {
+        return (struct sql_extreme){.kind = SQL_EXTREME_ANY};
+    }
+    if (!has_null && sql_type_storage(bound->values[0]->type) == SQL_AS_INTEGER) {
+        struct whole_bounds b = column_loops()->bound_whole(0, (const uint64_t *)v.values, count);
+        bool is_less = (sql_bound_comparison(bound, side) & SQL_LESS) != 0;
+        return (struct sql_extreme){SQL_EXTREME_VALUE, sql_integer(is_less ? b.least : b.greatest)};
+    }
+    struct sql_extreme e = {0};
+    for (size_t i = 0; i < count; i++) {
+        if (!sql_is_null(v, i)) {
+            sql_extreme_widen(bound, side, &e,
+                              (struct sql_extreme){SQL_EXTREME_VALUE, v.values[i]});
+        }
+    }
+    return e;
+}
+
+bool sql_extremes_meet(const struct sql_range_bound *bound, size_t side, struct sql_extreme own,
+                       struct sql_extreme other)
+{
+    if (own.kind != SQL_EXTREME_VALUE || other.kind != SQL_EXTREME_VALUE) {
+        return own.kind == SQL_EXTREME_ANY || other.kind == SQL_EXTREME_ANY;
+    }
+    int order = compare(bound->values[0]->type, own.value, other.value);
+    return (sql_bound_comparison(bound, side) >> (1 + order) & 1) != 0;
+}
+
+/* Returns the extreme of a bound on times as an array of at most one item. Returns NULL if a row
+ * restricts nothing. */
 static const struct sql_array *find_extreme(const struct sql_range_bound *bound,
                                             struct sql_join_input *in)
 {
-    int64_t flip = (sql_bound_comparison(bound, side_of(in)) & SQL_LESS) != 0 ? 0 : -1;
-    int64_t least = INT64_MAX;
-    bool has_value = false;
+    struct sql_extreme e = {0};
     for (size_t first = 0; first < in->rows.count; first += SQL_LIMIT_BATCH_ROWS) {
         size_t count = sql_batch_size(in->rows.count - first);
-        struct sql_vector v = {0};
-        if (!try_values(bound, in, sql_join_stored_batch(in, first), count, &v) ||
-            (bound->is_open[side_of(in)] && v.nulls != NULL)) {
+        sql_extreme_widen(bound, side_of(in), &e,
+                          sql_extreme_of_batch(bound, in, sql_join_stored_batch(in, first), count));
+        if (e.kind == SQL_EXTREME_ANY) {
             return NULL;
-        }
-        for (size_t i = 0; i < count; i++) {
-            if (!sql_is_null(v, i) && (v.values[i].integer ^ flip) <= least) {
-                least = v.values[i].integer ^ flip;
-                has_value = true;
-            }
         }
     }
     struct sql_array *extreme = sql_array_new(&in->join->arena, bound->values[0]->type, 1);
-    extreme->values[0].integer = least ^ flip;
-    extreme->count = has_value ? 1 : 0;
+    extreme->values[0] = e.value;
+    extreme->count = e.kind == SQL_EXTREME_VALUE ? 1 : 0;
     return extreme;
 }
 

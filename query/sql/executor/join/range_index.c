@@ -90,14 +90,12 @@ static bool pays(const struct sql_join_input *build, const uint32_t *keys, size_
     return key_count == 1 || squares >= (uint64_t)count * SQL_RANGE_KEY_ROWS_MIN;
 }
 
-/* The starts come from a bound in which the build side is the lesser, if there is one. The
- * positions then ascend with time. */
 static void choose_coders(struct sql_range_index *x, struct sql_arena *a,
                           struct sql_join_input *build)
 {
     const struct sql_range *range = build->join->plan->range;
     size_t side = build->is_right ? 1 : 0;
-    bool swaps = range->count > 1 && (sql_bound_comparison(range->bounds, side) & SQL_LESS) == 0;
+    bool swaps = sql_range_start(range, side) == 1;
     x->coders[1] = (struct sql_range_coder){.build_side = side};
     for (uint32_t i = 0; i < range->count; i++) {
         sql_range_coder_init(&x->coders[swaps ? 1 - i : i], a, &range->bounds[i], build);
