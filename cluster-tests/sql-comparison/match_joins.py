@@ -30,6 +30,21 @@ class Generator(range_joins.Generator):
         return self.branch(x, y, 2) + self.rng.choice(
             ["", "", "", f" AND {x}.few = {y}.few", f" AND {y}.id > 3", f" AND {y}.id > {x}.many"])
 
+    def membership(self, a, b):
+        """Searches rows that have nulls, or arrays that many rows share."""
+        r = self.rng
+        fields = ", ".join(r.sample(["id", "few", "many", "lo", "at"], r.choice([2, 3])))
+        column = r.choice(["id", "many", "at"])
+        arrays = f"(SELECT few, array_agg({column}) x FROM {b} GROUP BY 1) w"
+        return self.checksum(r.choice([
+            f"SELECT id, ({fields}) {r.choice(['IN', 'NOT IN'])} (SELECT {fields} FROM {b}) x"
+            f" FROM {a}",
+            f"SELECT id, {column} {r.choice(['= ANY', '<> ALL'])} (x) x"
+            f" FROM {a} JOIN {arrays} ON w.few = id / 30 % 3"]))
+
+    def scalar(self, a, b):
+        return self.membership(a, b) if self.chance(0.4) else super().scalar(a, b)
+
     def nearest(self, b):
         """Subqueries that cannot become joins."""
         r = self.rng

@@ -1,17 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Evaluates ANY and ALL over arrays, which also serve IN with a list or a subquery. */
 #include "sql/core/sql_guard.h"
-#include "sql/executor/executor.h"
+#include "sql/executor/field_index.h"
 
 enum { SEARCH_COUNT_MIN = 8, SLOTS_PER_ITEM = 3, SHORT_LIST_COUNT_MAX = 32 };
 
 enum truth { NO, YES, MAYBE };
 
-/* A hash table of the items of a constant array. */
+/* Hashing an array costs about as much as this many scans of it. */
+enum { SCANS_BEFORE_HASHING = 8 };
+
+/* A hash table of the items of an array, without those that are or contain a null. */
 struct hashed_items {
     uint32_t *slots; /* 1 + the position of an item; 0: free */
     size_t slot_count;
+    size_t slot_capacity;
     bool has_null;
+    bool has_null_field;
+    const struct sql_field_index *fields; /* of constant records; NULL until a null needs it */
+};
+
+/* An array that may differ between rows, while consecutive rows of a batch have it. */
+struct repeated_array {
+    const struct sql_array *array;
+    size_t scan_count;
+    bool is_hashed;
 };
 
 static bool has_null_field(enum sql_type type, union sql_value value)
@@ -84,50 +97,99 @@ static uint32_t *find_slot(const struct hashed_items *h, const struct sql_array 
     uint64_t hash = sql_hash(array->element, value) * UINT64_C(0x9e3779b97f4a7c15);
     size_t at = (hash >> 32) * h->slot_count >> 32;
     while (h->slots[at] != 0 &&
-           sql_compare(array->element, value, array->values[h->slots[at] - 1]) != 0) {
+           (array->nulls[h->slots[at] - 1] != 0 ||
+            sql_compare(array->element, value, array->values[h->slots[at] - 1]) != 0)) {
         at = at + 1 < h->slot_count ? at + 1 : 0;
     }
     return &h->slots[at];
 }
 
-/* Returns the cached hash table of a constant array's items, or NULL if a hash lookup cannot decide
- * the expression. */
-static const struct hashed_items *hash_items(struct sql_operator *op, const struct sql_expr *e,
-                                             const struct sql_array *array)
+static void hash_items(struct hashed_items *h, struct sql_arena *a, const struct sql_array *array)
 {
-    struct sql_site *site = &op->run->states[e->id].site;
-    if (!is_membership(e) || array->count < SEARCH_COUNT_MIN ||
-        (sql_expr_at(e->args, 1)->traits & SQL_VARIES) != 0) {
-        return NULL;
+    h->slot_count = SLOTS_PER_ITEM * array->count;
+    if (h->slot_count > h->slot_capacity) {
+        h->slot_capacity += h->slot_count;
+        h->slots = sql_take(a, h->slot_capacity * sizeof *h->slots);
     }
-    struct hashed_items *known = site->cache;
-    if (known != NULL) {
-        return known->slots != NULL ? known : NULL;
-    }
-    site->cache = known = sql_new(&op->run->arena, 1, sizeof *known);
-    struct hashed_items h = {.slot_count = SLOTS_PER_ITEM * array->count};
-    h.slots = sql_new(&op->run->arena, h.slot_count, sizeof *h.slots);
+    sql_clear(h->slots, h->slot_count * sizeof *h->slots);
+    h->has_null = false;
     for (uint32_t i = 0; i < array->count; i++) {
+        sql_charge(1);
         if (array->nulls[i] != 0) {
-            h.has_null = true;
+            h->has_null = true;
         } else if (has_null_field(array->element, array->values[i])) {
-            return NULL;
+            h->has_null_field = true;
         } else {
-            *find_slot(&h, array, array->values[i]) = i + 1;
+            *find_slot(h, array, array->values[i]) = i + 1;
         }
     }
-    *known = h;
-    return known;
+}
+
+static struct hashed_items *table_of(struct sql_run *run, const struct sql_expr *e)
+{
+    struct sql_site *site = &run->states[e->id].site;
+    if (site->cache == NULL) {
+        site->cache = sql_new(&run->arena, 1, sizeof(struct hashed_items));
+    }
+    return site->cache;
+}
+
+static enum truth membership(const struct sql_expr *e, bool is_found)
+{
+    return is_found == (e->kind == SQL_EXPR_ANY) ? YES : NO;
 }
 
 static enum truth search_items(const struct sql_expr *e, const struct hashed_items *h,
                                union sql_value left, const struct sql_array *array)
 {
     bool is_found = *find_slot(h, array, left) != 0;
-    if (h->has_null && !is_found) {
-        return MAYBE;
+    return h->has_null && !is_found ? MAYBE : membership(e, is_found);
+}
+
+static enum truth search_constant(struct sql_run *run, const struct sql_expr *e,
+                                  struct sql_invocation *v, struct sql_datum left,
+                                  const struct sql_array *array)
+{
+    struct hashed_items *h = table_of(run, e);
+    if (h->slots == NULL) {
+        hash_items(h, &run->arena, array);
     }
-    return is_found == (e->kind == SQL_EXPR_ANY) ? YES : NO;
+    enum truth result = search_items(e, h, left.value, array);
+    if (result != membership(e, false) ||
+        (!h->has_null_field && !has_null_field(array->element, left.value))) {
+        return result;
+    }
+    if (h->fields == NULL) {
+        h->fields = sql_field_index_build(&run->arena, array);
+    }
+    if (h->fields == NULL) {
+        return scan_items(e, v, left, array);
+    }
+    return sql_field_index_may_contain(h->fields, array, left.value.array) ? MAYBE : result;
+}
+
+/* An address identifies an array only within a batch. So the table of an earlier batch cannot show
+ * that a value is absent, but it can find one, because the lookup compares the actual item. */
+static enum truth search_repeated(struct sql_run *run, const struct sql_expr *e,
+                                  struct sql_invocation *v, struct sql_datum left,
+                                  struct repeated_array *r)
+{
+    enum { MEMORY_PART = 4 };
+    struct hashed_items *h = table_of(run, e);
+    size_t slot_count = SLOTS_PER_ITEM * r->array->count;
+    if (r->is_hashed) {
+        return search_items(e, h, left.value, r->array);
+    }
+    if (h->slots != NULL && h->slot_count == slot_count &&
+        *find_slot(h, r->array, left.value) != 0) {
+        return membership(e, true);
+    }
+    if (++r->scan_count == SCANS_BEFORE_HASHING &&
+        slot_count * sizeof *h->slots < sql_memory_left(run->context) / MEMORY_PART) {
+        hash_items(h, &run->arena, r->array);
+        r->is_hashed = true;
+    }
+    return scan_items(e, v, left, r->array);
 }
 
 /* The least item, the greatest item and a null decide every comparison but membership. Returns only
@@ -168,7 +230,8 @@ static const struct sql_array *deciding_items(struct sql_operator *op, const str
 }
 
 static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
-                         struct sql_invocation *v, struct sql_datum left, struct sql_datum array)
+                         struct sql_invocation *v, struct sql_datum left, struct sql_datum array,
+                         struct repeated_array *repeated)
 {
     if (array.null) {
         return MAYBE;
@@ -177,10 +240,18 @@ static enum truth decide(struct sql_operator *op, const struct sql_expr *e,
     if (left.null && items->count > 0) {
         return MAYBE;
     }
-    const struct hashed_items *hashed =
-        left.null || has_null_field(items->element, left.value) ? NULL : hash_items(op, e, items);
-    return hashed != NULL ? search_items(e, hashed, left.value, items)
-                          : scan_items(e, v, left, deciding_items(op, e, items));
+    bool varies = (sql_expr_at(e->args, 1)->traits & SQL_VARIES) != 0;
+    if (!is_membership(e) || items->count < SEARCH_COUNT_MIN ||
+        (varies && items->element == SQL_RECORD)) {
+        return scan_items(e, v, left, deciding_items(op, e, items));
+    }
+    if (!varies) {
+        return search_constant(op->run, e, v, left, items);
+    }
+    if (repeated->array != items) {
+        *repeated = (struct repeated_array){.array = items};
+    }
+    return search_repeated(op->run, e, v, left, repeated);
 }
 
 /* --- IN and NOT IN with a short list of integers or texts --- */
@@ -249,13 +320,14 @@ struct sql_vector sql_eval_quantified(struct sql_operator *op, const struct sql_
     sql_invocation_init(&v, op, e, &op->scratch);
     v.call.types = types;
     enum truth result = MAYBE;
+    struct repeated_array repeated = {0};
     for (size_t i = 0; i < s.count && !sql_failed(op->run->context); i++) {
         bool repeats = i > 0 && left.values[i].integer == left.values[i - 1].integer &&
                        arrays.values[i].integer == arrays.values[i - 1].integer &&
                        sql_is_null(left, i) == sql_is_null(left, i - 1) &&
                        sql_is_null(arrays, i) == sql_is_null(arrays, i - 1);
         if (!repeats) {
-            result = decide(op, e, &v, sql_datum_at(left, i), sql_datum_at(arrays, i));
+            result = decide(op, e, &v, sql_datum_at(left, i), sql_datum_at(arrays, i), &repeated);
         }
         values[i].integer = result == YES;
         nulls[i] = result == MAYBE;
