@@ -167,6 +167,11 @@ class Generator:
         return (f"SELECT a.few, count(*), sum(a.id), sum(b.id), sum(a.id * b.id), count(b.hi)"
                 f" FROM {source} GROUP BY 1")
 
+    def unmatched(self, a, b):
+        column = self.rng.choice(["ts", "few", "lo", "at", "many"])
+        return (f"SELECT count(*), sum(a.id), count(b.id), count(b.hi) FROM {a}"
+                f" LEFT JOIN {b} ON {self.condition()} WHERE b.{column} IS NULL")
+
     def exists(self, a, b):
         rest = f"FROM {b} WHERE {self.condition()})"
         test = self.rng.choice(["EXISTS (SELECT", "NOT EXISTS (SELECT"] * 3 + [
@@ -221,5 +226,6 @@ class Generator:
         pairs = [(i, k) for i, left in enumerate(self.sizes) for k, right in enumerate(self.sizes)
                  if left * right <= PAIRS_MAX]
         left, right = self.rng.choice(pairs)
-        form = self.rng.choice([self.join, self.join, self.exists, self.scalar, self.lateral])
+        form = self.rng.choice([self.join, self.join, self.exists, self.scalar, self.lateral] * 2
+                               + [self.unmatched])
         return form(f"r{left} a", f"r{right} b")

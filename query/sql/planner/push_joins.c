@@ -306,6 +306,7 @@ void sql_add_key_filters(struct sql_program *p, struct sql_plan *plan)
         !sql_continue(p->arena->context)) {
         return;
     }
+    sql_find_anti_join(p, plan);
     if (plan->kind == SQL_PLAN_JOIN && plan->correlation.slots.count == 0 && !plan->merge.is_used) {
         struct sql_range *range = sql_find_range(p, plan->conditions, plan->left->columns);
         plan->range = range;

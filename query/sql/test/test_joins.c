@@ -200,3 +200,15 @@ TEST(joins, what_needs_no_lateral_argument_is_not_repeated)
                   "1|NULL|2\n2|2|2");
     sql_fixture_close(&f);
 }
+
+TEST(joins, a_left_join_is_an_anti_join_if_a_null_test_drops_all_its_pairs)
+{
+#define JOINED "SELECT a.i, b.s FROM m a LEFT JOIN m b ON b.i > a.i WHERE "
+    struct sql_fixture f;
+    open_with_series(&f, 60);
+    expect_rewrite(&f, JOINED "b.i IS NULL", "Anti Join");
+    expect_rewrite(&f, JOINED "b.time IS NULL", "Anti Join");
+    expect_rewrite(&f, JOINED "b.x IS NULL", "Left Join");
+    sql_fixture_close(&f);
+#undef JOINED
+}

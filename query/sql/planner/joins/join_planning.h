@@ -112,6 +112,12 @@ bool sql_join_can_move(const struct sql_plan *plan);
 struct sql_plan *sql_order_joins(struct sql_program *p, struct sql_plan *top,
                                  struct sql_list conditions);
 
+/* --- anti_joins.c --- */
+
+/* If 'plan' is a filter that drops all pairs of a left join below it, may make that an anti join.
+ * Call it after the conditions are pushed down. */
+void sql_find_anti_join(struct sql_program *p, const struct sql_plan *plan);
+
 /* --- subquery_joins.c --- */
 
 /* The input of a node whose expressions have subqueries. */
