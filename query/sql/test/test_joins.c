@@ -212,3 +212,14 @@ TEST(joins, a_left_join_is_an_anti_join_if_a_null_test_drops_all_its_pairs)
     sql_fixture_close(&f);
 #undef JOINED
 }
+
+TEST(joins, a_large_input_with_few_keys_selects_the_series_of_the_other)
+{
+    struct sql_fixture f;
+    open_with_series(&f, 8000);
+    const char *plan = plan_of(&f, "SELECT count(*) FROM generate_series(1, 18000) a LEFT JOIN m"
+                                   " ON host = 'h' || a / 20000 AND i BETWEEN a AND a + 1");
+    test_context("%s", plan);
+    EXPECT(strstr(plan, "Scan on m  (rows=8000 ") != NULL);
+    sql_fixture_close(&f);
+}

@@ -10,6 +10,9 @@
 
 enum {
     ROUND_GROWTH = 8,
+    CACHED_ROUND_ROWS = 128 * 1024, /* a larger round outgrows the processor's caches */
+    CHEAP_READS_PER_ROW =
+        4, /* reading this many rows costs little beside the work for a left row */
     /* Approximate bytes that this join and the operators of its right input add to a left row. */
     ROW_OVERHEAD_SIZE = 256,
 };
@@ -19,6 +22,7 @@ struct batched {
     struct sql_join_input left;  /* its keys are the arguments */
     struct sql_join_input right; /* its key is the number; after sorting, it is the left row */
     size_t round_rows;
+    size_t finished_rows; /* the left rows of all rounds so far */
 
     struct sql_rows arguments; /* the distinct arguments, and then their number */
     struct sql_arena links;    /* holds the next two arrays */
@@ -64,7 +68,6 @@ static void store_left_rows(struct batched *b)
     sql_join_forget(&b->left);
     while (sql_join_store(&b->left) && b->left.rows.count < b->round_rows && !is_full(b)) {
     }
-    b->round_rows = b->left.rows.count * ROUND_GROWTH;
 }
 
 /* Arguments share a number only if they have the same bytes or the same word, because values that
@@ -158,6 +161,28 @@ static void sort_batch(struct batched *b, struct sql_pairs *p)
     sort_pairs(b, p);
 }
 
+/* Returns the rows that the leaves of a plan have produced in all its runs. */
+static uint64_t count_reads(const struct sql_run *run, const struct sql_plan *plan)
+{
+    if (plan->left == NULL) {
+        return run->counts[plan->id].rows;
+    }
+    return count_reads(run, plan->left) + (plan->right != NULL ? count_reads(run, plan->right) : 0);
+}
+
+/* Large rounds pay if each reads the same rows again. Rounds that read little grow slowly. They
+ * must still grow, because the rows that a scan rejects are not counted. */
+static void size_next_round(struct batched *b, uint64_t read_count)
+{
+    size_t count = b->left.rows.count;
+    b->finished_rows += count;
+    if (count < CACHED_ROUND_ROWS || read_count > count * CHEAP_READS_PER_ROW) {
+        b->round_rows = count * ROUND_GROWTH;
+    } else if (b->round_rows < b->finished_rows / ROUND_GROWTH) {
+        b->round_rows = b->finished_rows / ROUND_GROWTH;
+    }
+}
+
 static void run_round(struct batched *b)
 {
     struct sql_operator *op = &b->op;
@@ -170,9 +195,11 @@ static void run_round(struct batched *b)
     b->sorter = sql_sorter_open(op, sql_types_of(&op->scratch, b->right.values),
                                 b->right.values.count, b->order, SIZE_MAX);
     b->right.ended = false;
+    uint64_t read_before = count_reads(op->run, op->plan->right);
     while (sql_join_advance(&b->right)) {
         sort_batch(b, &b->pairs);
     }
+    size_next_round(b, count_reads(op->run, op->plan->right) - read_before);
     sql_rows_deinit(&b->arguments);
     sql_arena_deinit(&b->links);
 }

@@ -166,6 +166,9 @@ static bool read_first_input(struct join *j)
     if (j->build->ended && plan->filtered_keys != 0 && !sql_failed(j->op.run->context)) {
         sql_join_publish_sets(j->build);
     }
+    if (j->build->ended && plan->key_source == plan->build) {
+        sql_join_announce_repeated(j->build);
+    }
     if (j->build->ended) {
         sql_range_publish_extremes(j->build);
     }

@@ -192,7 +192,9 @@ bool sql_join_advance(struct sql_join_input *in)
     return read_batch(in);
 }
 
-void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers)
+/* Returns false, and stops early, if there are more than 'key_count_max' keys. */
+static bool add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers,
+                     size_t key_count_max)
 {
     struct sql_list keys = in->values;
     keys.count = in->key_count;
@@ -204,7 +206,16 @@ void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, u
         sql_key_table_find(table, sql_join_stored_batch(in, first),
                            sql_batch_size(in->rows.count - first), true,
                            numbers != NULL ? numbers + first : unused);
+        if (table->keys.count > key_count_max) {
+            return false;
+        }
     }
+    return true;
+}
+
+void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers)
+{
+    (void)add_keys(in, table, numbers, SIZE_MAX);
 }
 
 void sql_join_announce(struct sql_join_input *in)
@@ -218,4 +229,13 @@ void sql_join_announce(struct sql_join_input *in)
     }
     sql_join_add_keys(in, &in->announced, NULL);
     run->notices[in->join->plan->id].keys = &in->announced.keys;
+}
+
+void sql_join_announce_repeated(struct sql_join_input *in)
+{
+    enum { KEY_COUNT_MAX = 4096 };
+    struct sql_notice *notice = &in->join->run->notices[in->join->plan->id];
+    if (notice->keys == NULL && add_keys(in, &in->announced, NULL, KEY_COUNT_MAX)) {
+        notice->keys = &in->announced.keys;
+    }
 }

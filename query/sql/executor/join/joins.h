@@ -74,6 +74,9 @@ void sql_join_forget(struct sql_join_input *in);
 /* Reads and stores the input while it is small. If it ends, publishes its distinct keys to the
  * scans of the other input. */
 void sql_join_announce(struct sql_join_input *in);
+/* Publishes the keys of an input that was too large for sql_join_announce(), if they are few. All
+ * its rows must be stored. */
+void sql_join_announce_repeated(struct sql_join_input *in);
 /* Adds the keys of all stored rows to a table, and gives their numbers unless 'numbers' is NULL. */
 void sql_join_add_keys(struct sql_join_input *in, struct sql_key_table *table, uint32_t *numbers);
 

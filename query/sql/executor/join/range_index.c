@@ -184,6 +184,31 @@ static void find_reaches(struct sql_range_index *x, size_t key_count, int64_t *r
     x->ends_ascend = ascend;
 }
 
+/* Whether one array can hold the starts, the ends and the reaches. Each row must be a point, and
+ * none may be removed. */
+static bool has_fixed_points(const struct sql_join_input *build)
+{
+    const struct sql_plan *plan = build->join->plan;
+    const struct sql_range_bound *bounds = plan->range->bounds;
+    size_t side = build->is_right ? 1 : 0;
+    bool has = plan->range->is_closed && (plan->test == SQL_TEST_NONE || build->is_right);
+    for (size_t i = 0; i < 2; i++) {
+        has = has && !bounds[i].is_open[0] && !bounds[i].is_open[1];
+    }
+    return has && bounds[0].values[side]->kind == SQL_EXPR_COLUMN &&
+           bounds[0].values[0]->type == bounds[1].values[0]->type &&
+           sql_expr_equal(bounds[0].values[side], bounds[1].values[side]);
+}
+
+static bool keeps_row_order(const struct sql_range_index *x)
+{
+    size_t i = 0;
+    while (i < x->count && x->rows[i] == i) {
+        i++;
+    }
+    return i == x->count;
+}
+
 struct sql_range_index *sql_range_index_build(struct sql_arena *a, struct sql_join_input *build,
                                               uint32_t *keys, size_t key_count)
 {
@@ -195,15 +220,25 @@ struct sql_range_index *sql_range_index_build(struct sql_arena *a, struct sql_jo
     *x = (struct sql_range_index){.is_exact = true};
     choose_coders(x, a, build);
     int64_t *first_codes = encode_rows(x, 0, a, build, keys);
-    int64_t *second_codes = encode_rows(x, 1, a, build, keys);
+    int64_t *second_codes = has_fixed_points(build) ? NULL : encode_rows(x, 1, a, build, keys);
     uint32_t *rows = group_rows(x, a, (struct sql_selection){keys, build->rows.count}, key_count);
     for (size_t key = 0; key < key_count; key++) {
         sort_rows(a->context, first_codes, rows + x->firsts[key],
                   x->firsts[key + 1] - x->firsts[key]);
     }
     x->rows = rows;
+    bool is_arranged = second_codes == NULL && keeps_row_order(x);
+    int64_t *starts = is_arranged
+                          ? first_codes
+                          : arrange(x, first_codes, 0, sql_take(a, x->count * sizeof *starts));
+    x->starts = starts;
+    if (second_codes == NULL) {
+        x->reaches = x->ends[0] = starts;
+        x->ends_ascend = true;
+        x->level_count = 1;
+        return x;
+    }
     /* Each step reuses the array that the step before it has read. */
-    x->starts = arrange(x, first_codes, 0, sql_take(a, x->count * sizeof(int64_t)));
     x->ends[0] = arrange(x, second_codes, -1, first_codes);
     find_reaches(x, key_count, second_codes);
     build_tree(x, a);

@@ -67,12 +67,48 @@ static void merge_all(const int64_t *codes, uint32_t first, uint32_t end, struct
     }
 }
 
+/* Like bisect_all(), for rows with different keys. */
+static void bisect_keys(const struct sql_range_index *x, const int64_t *codes,
+                        struct sql_coded_batch b, uint32_t *restrict positions)
+{
+    uint32_t counts[SQL_LIMIT_BATCH_ROWS];
+    uint32_t count_bits = 0;
+    for (size_t i = 0; i < b.count; i++) {
+        uint32_t key = b.keys[i];
+        counts[i] = key != SQL_NO_ROW ? x->firsts[key + 1] - x->firsts[key] : 0;
+        positions[i] = counts[i] > 0 ? x->firsts[key] : 0;
+        count_bits |= counts[i];
+    }
+    for (; count_bits > 0; count_bits /= 2) {
+        for (size_t i = 0; i < b.count; i++) {
+            uint32_t half = counts[i] / 2;
+            /* A finished row may be past the last position. */
+            uint32_t middle = (positions[i] + half) & (0 - (uint32_t)(counts[i] > 0));
+            positions[i] += (counts[i] - half) & (0 - (uint32_t)(codes[middle] <= b.codes[i]));
+            counts[i] = half;
+        }
+    }
+}
+
+static bool has_short_runs(struct sql_coded_batch b)
+{
+    size_t changes = 0;
+    for (size_t i = 1; i < b.count; i++) {
+        changes += b.keys[i] != b.keys[i - 1] ? 1 : 0;
+    }
+    return changes > b.count / 2;
+}
+
 /* For each probe row, finds the first position of its key whose code exceeds the row's code. */
 static uint32_t *find_positions(const struct sql_range_index *x, struct sql_arena *a,
                                 const int64_t *codes, struct sql_coded_batch b)
 {
     uint32_t *positions = sql_take(a, b.count * sizeof *positions);
     bool has_one_key = memcmp(b.keys, b.keys + 1, (b.count - 1) * sizeof *b.keys) == 0;
+    if (!has_one_key && has_short_runs(b)) {
+        bisect_keys(x, codes, b, positions);
+        return positions;
+    }
     for (size_t i = 0, next = 0; i < b.count; i = next) {
         uint32_t key = b.keys[i];
         for (next = has_one_key ? b.count : i + 1; next < b.count && b.keys[next] == key; next++) {
