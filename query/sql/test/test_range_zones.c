@@ -7,7 +7,8 @@ TEST(range_zones, skipping_loses_no_row_with_a_null_open_or_failing_bound)
         "a.i >= b.i AND (b.x IS NULL OR a.i < b.x)",
         "a.x <= b.x AND a.x >= b.x",
         "a.s > b.s AND a.s < b.s || '1'",
-        "a.i + 0 * b.i > 0 AND 90 / a.i > b.i + 0", /* no scan can take these */
+        /* The zeros keep the division out of the scan, where it would fail. */
+        "a.i + 0 * b.i > 0 AND 90 / a.i > b.i + 0",
     };
     static const char *const forms[] = {
         "a.i, b.i FROM m a FULL JOIN m b ON (",
