@@ -108,6 +108,26 @@ static enum err_code verify(const char *dir, struct err *e)
                           : err_wrap(e, "the files are written, but a node cannot use them");
 }
 
+/* Compares the new certificate with the file that it will replace. A missing or unreadable file
+ * must not stop a renewal. */
+static void warn_of_dropped_hosts(struct cli *cli, const struct creation *c)
+{
+    struct buf old = {0};
+    struct buf dropped = {0};
+    struct err ignored = {0};
+    if (read_pem(c->dir, c->certificate_file, &old, &ignored) == ERR_OK) {
+        tls_list_dropped_hosts(&old, &c->leaf.certificate, &dropped);
+    }
+    if (dropped.size > 0) {
+        cli_note(cli,
+                 "warning: the new certificate drops the hosts %.*s; to keep them, add them to "
+                 "--hosts and renew again",
+                 (int)dropped.size, (const char *)dropped.data);
+    }
+    buf_deinit(&old);
+    buf_deinit(&dropped);
+}
+
 static enum cli_exit create(struct cli *cli, struct creation *c)
 {
     struct err e = {0};
@@ -120,6 +140,9 @@ static enum cli_exit create(struct cli *cli, struct creation *c)
                                                           days, &c->leaf, &e);
     if (code == ERR_INVALID) {
         return cli_usage(cli, "--%s: %s", c->user != NULL ? "client" : "hosts", e.text);
+    }
+    if (code == ERR_OK && c->user == NULL) {
+        warn_of_dropped_hosts(cli, c);
     }
     if (code != ERR_OK || write_all(c, &e) != ERR_OK ||
         (c->user == NULL && verify(c->dir, &e) != ERR_OK)) {
@@ -192,7 +215,9 @@ static const struct flag_definition flags[] = {
      .type = FLAG_FILE,
      .value_name = "DIR",
      .help = "sign with the CA in this directory, and copy only its certificate"},
-    {.name = "renew", .type = FLAG_SWITCH, .help = "replace the certificate and its key"},
+    {.name = "renew",
+     .type = FLAG_SWITCH,
+     .help = "replace the certificate, its hosts and its key"},
 };
 
 static const struct cli_command commands[] = {

@@ -77,6 +77,23 @@ class Certificates(Test):
         self.expect(tidemark("cert", "create", certs, "--hosts", "d", "--renew"), 0)
         self.assertEqual(changed(), {"node.crt", "node.key"})
 
+    def test_a_renewal_names_the_hosts_that_it_drops(self):
+        certs = self.folder()
+
+        def renew(hosts):
+            done = tidemark("cert", "create", certs, "--hosts", hosts, "--renew")
+            self.expect(done, 0)
+            return done.stderr
+
+        self.assertNotIn("warning", renew("db1,a.db.test,127.0.0.1,::1"))
+        self.assertNotIn("warning", renew("DB1,*.db.test,127.0.0.1,0::1"))
+        self.assertNotIn("warning", renew("db1,lb,*.db.test,127.0.0.1,::1"))
+        self.assertIn("warning: the new certificate drops the hosts db1,*.db.test,127.0.0.1,::1;",
+                      renew("lb,a.db.test"))
+        self.assertNotIn("warning", renew("lb,a.db.test"))
+        (certs / "node.crt").write_text("corrupt")
+        self.assertNotIn("warning", renew("db1"))
+
     def test_a_node_of_its_own_gets_no_key_of_the_ca(self):
         ca, own = self.folder(), self.folder()
         self.expect(tidemark("cert", "create", ca), 2, "--hosts is required")

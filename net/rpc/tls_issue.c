@@ -2,6 +2,8 @@
 /* Generates keys and X.509 certificates for a CA, nodes and logins with OpenSSL. */
 #include "rpc/tls_issue.h"
 
+#include <arpa/inet.h>
+
 #include "base/check.h"
 #include "base/openssl.h"
 #include "base/text/ascii.h"
@@ -233,6 +235,56 @@ enum err_code tls_issue_client(const struct tls_pair *ca, const char *user, unsi
     }
     free_identity(&signer);
     return code;
+}
+
+static X509 *read_certificate(const struct buf *text)
+{
+    char no_passphrase[] = "";
+    BIO *bio = open_text(text);
+    X509 *certificate = PEM_read_bio_X509(bio, NULL, NULL, no_passphrase);
+    BIO_free(bio);
+    return certificate;
+}
+
+/* Returns false if the name is no host, such as an email address. */
+static bool format_host(const GENERAL_NAME *name, char host[HOST_SIZE_MAX + 1])
+{
+    if (name->type == GEN_DNS) {
+        (void)snprintf(host, HOST_SIZE_MAX + 1, "%.*s", ASN1_STRING_length(name->d.dNSName),
+                       (const char *)ASN1_STRING_get0_data(name->d.dNSName));
+        return is_host_name(host);
+    }
+    if (name->type != GEN_IPADD) {
+        return false;
+    }
+    size_t size = (size_t)ASN1_STRING_length(name->d.iPAddress);
+    bool is_v4 = size == sizeof(struct in_addr);
+    return (is_v4 || size == sizeof(struct in6_addr)) &&
+           inet_ntop(is_v4 ? AF_INET : AF_INET6, ASN1_STRING_get0_data(name->d.iPAddress), host,
+                     HOST_SIZE_MAX + 1) != NULL;
+}
+
+void tls_list_dropped_hosts(const struct buf *old, const struct buf *renewed, struct buf *out)
+{
+    X509 *before = read_certificate(old);
+    X509 *after = read_certificate(renewed);
+    GENERAL_NAMES *names = before != NULL && after != NULL
+                               ? X509_get_ext_d2i(before, NID_subject_alt_name, NULL, NULL)
+                               : NULL;
+    const char *separator = "";
+    for (int i = 0; i < sk_GENERAL_NAME_num(names); i++) {
+        char host[HOST_SIZE_MAX + 1];
+        if (format_host(sk_GENERAL_NAME_value(names, i), host) &&
+            X509_check_ip_asc(after, host, 0) != 1 &&
+            X509_check_host(after, host, 0, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, NULL) != 1) {
+            buf_printf(out, "%s%s", separator, host);
+            separator = ",";
+        }
+    }
+    GENERAL_NAMES_free(names);
+    X509_free(before);
+    X509_free(after);
+    ERR_clear_error();
 }
 
 void tls_pair_deinit(struct tls_pair *p)

@@ -25,6 +25,9 @@ MUST_CHECK enum err_code tls_issue_node(const struct tls_pair *ca, const char *h
  * hold that name. */
 MUST_CHECK enum err_code tls_issue_client(const struct tls_pair *ca, const char *user,
                                           unsigned days, struct tls_pair *out, struct err *e);
+/* Appends the hosts of the certificate 'old' that 'renewed' does not cover, with commas between
+ * them. It appends nothing if either text is not a certificate. */
+void tls_list_dropped_hosts(const struct buf *old, const struct buf *renewed, struct buf *out);
 /* Wipes the private key and frees both buffers. */
 void tls_pair_deinit(struct tls_pair *p);
 
