@@ -27,7 +27,7 @@ struct peer_state {
     uint64_t question; /* id of the outstanding request to this peer; 0: none */
     uint64_t asked_ms;
     enum said said;
-    struct bootstrap_member who;  /* the responder's identity, if 'said' is EMPTY or STRANGER */
+    struct bootstrap_member who;  /* the last empty responder on the current link, or zeros */
     struct bootstrap_peers peers; /* the responder's peer list, if 'said' is DIFFERS */
     uint64_t cluster_id;          /* the responder's cluster, if 'said' is HOLDS_NOTHING */
 };
@@ -162,6 +162,31 @@ static void add_list(char text[BOOTSTRAP_TEXT_SIZE], const struct bootstrap_peer
     }
 }
 
+/* Returns true, with a message in 'text', if two listed nodes have the same name or the same node
+ * id. */
+static bool describe_twins(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
+{
+    for (size_t i = 0; i < f->peers.count; i++) {
+        const struct bootstrap_member *a = i == f->own_at ? &f->self : &f->others[i].who;
+        for (size_t k = 0; k < i; k++) {
+            const struct bootstrap_member *b = k == f->own_at ? &f->self : &f->others[k].who;
+            if (a->directory_id == 0 || b->directory_id == 0) {
+                continue; /* no response yet */
+            }
+            if (strcmp(a->name, b->name) == 0) {
+                add_text(text, "%s and %s are both named %s: give each node a different --name",
+                         f->peers.items[k], f->peers.items[i], a->name);
+                return true;
+            }
+            if (a->directory_id == b->directory_id) {
+                add_text(text, "%s and %s are the same node", f->peers.items[k], f->peers.items[i]);
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* Describes a misconfiguration that the operator must fix. Such a message takes precedence over one
  * about waiting for peers. */
 static bool describe_fault(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
@@ -182,7 +207,7 @@ static bool describe_fault(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_S
             return true;
         }
     }
-    return false;
+    return describe_twins(f, text);
 }
 
 static size_t count_said(const struct bootstrap *f, enum said said)
@@ -296,6 +321,7 @@ static void set_connected(struct bootstrap *f, const char *address, bool connect
     size_t at = peers_find(&f->peers, address);
     if (at < f->peers.count) {
         void_question(&f->others[at]);
+        f->others[at].who = (struct bootstrap_member){0};
         f->others[at].connected = connected;
     }
 }
@@ -394,28 +420,6 @@ static void take_answer(struct bootstrap *f, const struct bootstrap_answer *a,
 }
 
 /* --- creating the cluster --- */
-
-/* Returns true, with a message in 'text', if two listed nodes have the same name or the same node
- * id. */
-static bool describe_twins(const struct bootstrap *f, char text[BOOTSTRAP_TEXT_SIZE])
-{
-    for (size_t i = 0; i < f->peers.count; i++) {
-        const struct bootstrap_member *a = i == f->own_at ? &f->self : &f->others[i].who;
-        for (size_t k = 0; k < i; k++) {
-            const struct bootstrap_member *b = k == f->own_at ? &f->self : &f->others[k].who;
-            if (strcmp(a->name, b->name) == 0) {
-                add_text(text, "%s and %s are both named %s: give each node a different name",
-                         f->peers.items[k], f->peers.items[i], a->name);
-                return true;
-            }
-            if (a->directory_id == b->directory_id) {
-                add_text(text, "%s and %s are the same node", f->peers.items[k], f->peers.items[i]);
-                return true;
-            }
-        }
-    }
-    return false;
-}
 
 /* Whether this node may create the cluster. It must be first in the peer list, and every other peer
  * must have responded "empty" to the outstanding request. On false, 'text' may give the reason. */

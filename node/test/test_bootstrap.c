@@ -342,6 +342,22 @@ TEST(bootstrap, an_answer_is_forgotten_with_its_link)
     fixture_close(f);
 }
 
+TEST(bootstrap, a_node_that_is_not_first_reports_a_shared_name_until_that_peer_leaves)
+{
+    const char *expected = "h2:1 and h3:1 are both named n2: give each node a different --name";
+    struct fixture *f = node(1);
+    up(f, three[2]);
+    struct bootstrap_answer twin = empty_answer(f->asked[2], 2);
+    memcpy(twin.answerer.name, "n2", 3);
+    answer(f, &twin);
+    EXPECT_STR(bootstrap_text(f->bootstrap), expected);
+    ask(f, 0); /* voids the response */
+    EXPECT_STR(bootstrap_text(f->bootstrap), expected);
+    down(f, three[2]);
+    EXPECT(strstr(bootstrap_text(f->bootstrap), "waiting for h1:1") != NULL);
+    fixture_close(f);
+}
+
 TEST(bootstrap, two_nodes_of_one_name_are_refused)
 {
     struct fixture *f = node(0);
@@ -353,7 +369,7 @@ TEST(bootstrap, two_nodes_of_one_name_are_refused)
     say_empty(f, 2);
     EXPECT(find_action(f, BOOTSTRAP_FOUND) == NULL);
     EXPECT_STR(bootstrap_text(f->bootstrap),
-               "h2:1 and h3:1 are both named n3: give each node a different name");
+               "h2:1 and h3:1 are both named n3: give each node a different --name");
     twin = empty_answer(f->asked[1], 1);
     twin.answerer.directory_id = C;
     answer(f, &twin);
