@@ -164,21 +164,36 @@ static bool sum_step(struct sql_call *call, void *state)
     return sum_many(call, state, call->args, 1);
 }
 
-/* Fast path that sums inline (short) numerics from 'row' on. Returns the first row that needs the
+/* Fast path that sums numerics from 'row' on. Returns the first row that needs the
  * general code. */
-static size_t sum_short_numerics(struct sql_states states, const union sql_value *values,
-                                 size_t row, size_t count)
+static size_t sum_numerics(struct sql_call *call, struct sql_states states,
+                           const union sql_value *values, size_t row, size_t count)
 {
     for (; row < count; row++) {
         struct sum *s = sql_state_of(states, row);
         if (s->count == 0 && sql_numeric_is_short(values[row].numeric)) {
             s->numerics.recent = values[row];
-        } else if (!sql_numeric_sum_try(&s->numerics, values[row])) {
+        } else if (!sql_numeric_sum_try(&s->numerics, values[row]) &&
+                   !sql_numeric_sum_try_long(call, &s->numerics, values[row])) {
             break;
         }
         s->count++;
     }
     return row;
+}
+
+/* Long numbers and their sums are scattered in memory. The ends of a batch show whether it has many. */
+static void prefetch_long_numerics(struct sql_states states, const union sql_value *values,
+                                   size_t count)
+{
+    if (count == 0 || (sql_numeric_is_short(values[0].numeric) &&
+                       sql_numeric_is_short(values[count - 1].numeric))) {
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(values[i].numeric);
+        __builtin_prefetch(((const struct sum *)sql_state_of(states, i))->numerics.earlier);
+    }
 }
 
 /* The loops leave the first value of a state and all special cases to sum_many(). */
@@ -188,6 +203,9 @@ static bool sum_rows(struct sql_call *call, struct sql_states states,
     const union sql_value *values = args[0];
     bool of_doubles = call->result_type == SQL_FLOAT8;
     bool of_integers = call->types[0] <= SQL_INT8;
+    if (call->types[0] == SQL_NUMERIC) {
+        prefetch_long_numerics(states, values, count);
+    }
     for (size_t i = 0; i < count; i++) {
         for (; of_doubles && i < count; i++) {
             struct sum *s = sql_state_of(states, i);
@@ -208,7 +226,7 @@ static bool sum_rows(struct sql_call *call, struct sql_states states,
             s->count++;
         }
         if (call->types[0] == SQL_NUMERIC) {
-            i = sum_short_numerics(states, values, i, count);
+            i = sum_numerics(call, states, values, i, count);
         }
         if (i < count && !sum_many(call, sql_state_of(states, i), values + i, 1)) {
             return false;

@@ -4,9 +4,10 @@
 #include "sql/functions/sql_numeric_sum.h"
 
 #include "sql/functions/sql_space.h"
+#include "sql/types/numeric_wide.h"
 #include "sql/types/sql_loops.h"
 
-enum { VECTOR_COUNT_MIN = 16, WIDE_LIMBS_MAX = 4 };
+enum { VECTOR_COUNT_MIN = 16 };
 
 /* The sum of two parts. Most long numbers, such as quotients, fit the first, which is much faster. */
 struct sql_long_sum {
@@ -17,17 +18,16 @@ struct sql_long_sum {
 };
 
 /* Multiplies by 10^digits. Returns false if the result would have more than 36 digits. */
-static bool shift_up(sql_wide *coefficient, int32_t digits)
+static inline bool shift_up(sql_wide *coefficient, int32_t digits)
 {
-    enum { LAST = SQL_POWER_COUNT - 1 };
-    if (digits > LAST) {
+    if (digits > WIDE_DIGITS_MAX) {
         return *coefficient == 0;
     }
-    sql_wide end = (sql_wide)sql_powers_of_ten[LAST] * sql_powers_of_ten[LAST - digits];
+    sql_wide end = (sql_wide)wide_powers[WIDE_DIGITS_MAX - digits];
     if (*coefficient <= -end || *coefficient >= end) {
         return false;
     }
-    *coefficient *= sql_powers_of_ten[digits];
+    *coefficient *= (sql_wide)wide_powers[digits];
     return true;
 }
 
@@ -44,20 +44,19 @@ static bool add_wide(struct sql_long_sum *s, sql_wide coefficient, int32_t scale
     return true;
 }
 
-static bool try_add(struct sql_long_sum *s, const struct sql_numeric *number)
+static inline bool try_add(struct sql_long_sum *s, const struct sql_numeric *number)
 {
-    if (sql_numeric_is_short(number)) {
-        return add_wide(s, sql_short_coefficient(number), sql_short_scale(number));
-    }
-    const struct sql_long_numeric *x = sql_long_numeric(number);
-    if (x->kind != SQL_NUMERIC_FINITE || x->count > WIDE_LIMBS_MAX) {
+    struct wide_number n;
+    if (!wide_unpack(number, &n)) {
         return false;
     }
-    sql_wide size = 0;
-    for (uint32_t i = x->count; i-- > 0;) {
-        size = (size * SQL_NUMERIC_BASE) + x->limbs[i];
+    sql_wide coefficient = n.negative ? -(sql_wide)n.size : (sql_wide)n.size;
+    sql_wide total = 0;
+    if (n.scale != s->scale || __builtin_add_overflow(s->coefficient, coefficient, &total)) {
+        return add_wide(s, coefficient, n.scale);
     }
-    return add_wide(s, x->negative ? -size : size, x->scale);
+    s->coefficient = total;
+    return true;
 }
 
 static struct sql_long_sum *long_sum_of(struct sql_call *call, struct sql_numeric_sum *s)
@@ -123,6 +122,18 @@ bool sql_numeric_sum_add(struct sql_call *call, struct sql_numeric_sum *s,
     return !sql_failed(call->context);
 }
 
+bool sql_numeric_sum_try_long(struct sql_call *call, struct sql_numeric_sum *s,
+                              union sql_value number)
+{
+    if (s->earlier == NULL) {
+        if (sql_numeric_is_short(number.numeric)) {
+            return false;
+        }
+        long_sum_of(call, s)->scale = sql_long_numeric(number.numeric)->scale;
+    }
+    return try_add(s->earlier, number.numeric);
+}
+
 bool sql_numeric_sum_merge(struct sql_call *call, struct sql_numeric_sum *s,
                            const struct sql_numeric_sum *other)
 {
@@ -152,7 +163,7 @@ const struct sql_numeric *sql_numeric_sum_total(struct sql_arena *a,
         return recent;
     }
     struct sql_long_sum sum = *s->earlier;
-    bool has_recent = try_add(&sum, recent);
+    bool has_recent = s->recent.integer == 0 || try_add(&sum, recent);
     const struct sql_numeric *total = sql_numeric_of(a, sum.coefficient, sum.scale);
     total = has_recent ? total : sql_numeric_add(a, total, recent);
     return sum.rest.integer != 0 ? sql_numeric_add(a, total, sum.rest.numeric) : total;

@@ -32,6 +32,10 @@ static inline bool sql_numeric_sum_try(struct sql_numeric_sum *s, union sql_valu
     return true;
 }
 
+/* The fast path for a long number or a long sum. Returns false, without adding, if both are short or
+ * 128 bits are too few. */
+bool sql_numeric_sum_try_long(struct sql_call *call, struct sql_numeric_sum *s,
+                              union sql_value number);
 /* These two return false after an error. */
 bool sql_numeric_sum_add(struct sql_call *call, struct sql_numeric_sum *s,
                          const union sql_value *numbers, size_t count);

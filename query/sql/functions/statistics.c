@@ -14,8 +14,6 @@ enum { OF_SAMPLE = 1, AS_ROOT = 2 };
 
 enum { LONG_RUN_COUNT_MIN = 64 };
 
-__extension__ typedef unsigned __int128 unsigned_wide;
-
 struct moments {
     double count;
     double sum;
@@ -123,17 +121,14 @@ static bool real_finish(struct sql_call *call, void *state)
                            (call->function->variant & AS_ROOT) != 0 ? sqrt(variance) : variance);
 }
 
-static bool finish_exactly(struct sql_call *call, int64_t count, const struct sql_numeric *sum,
-                           const struct sql_numeric *squares)
+/* 'x' is the count times the sum of squares, minus the square of the sum. */
+static bool finish_spread(struct sql_call *call, int64_t count, const struct sql_numeric *x)
 {
     struct sql_arena *a = call->arena;
     int64_t degrees = count - (call->function->variant & OF_SAMPLE);
     if (degrees <= 0) {
         return sql_return_null(call);
     }
-    const struct sql_numeric *x =
-        sql_numeric_subtract(a, sql_numeric_multiply(a, sql_numeric_of(a, count, 0), squares),
-                             sql_numeric_multiply(a, sum, sum));
     if (sql_numeric_kind(x) == SQL_NUMERIC_FINITE &&
         (sql_numeric_limb_count(x) == 0 || sql_numeric_is_negative(x))) {
         x = sql_numeric_of(a, 0, 0);
@@ -147,65 +142,88 @@ static bool finish_exactly(struct sql_call *call, int64_t count, const struct sq
     return !sql_failed(call->context);
 }
 
-/* Exact sums for the variance of integers. An aggregate state is aligned to only 8 bytes, so this
- * struct is copied in and out. */
+static bool finish_exactly(struct sql_call *call, int64_t count, const struct sql_numeric *sum,
+                           const struct sql_numeric *squares)
+{
+    struct sql_arena *a = call->arena;
+    if (count <= (call->function->variant & OF_SAMPLE)) {
+        return sql_return_null(call);
+    }
+    return finish_spread(
+        call, count,
+        sql_numeric_subtract(a, sql_numeric_multiply(a, sql_numeric_of(a, count, 0), squares),
+                             sql_numeric_multiply(a, sum, sum)));
+}
+
+/* Exact sums for the variance of integers. */
 struct integer_sums {
     sql_wide sum;
-    unsigned_wide low_squares; /* sums of the low and of the high 64 bits of the squares */
-    unsigned_wide high_squares;
+    sql_wide low_squares; /* sums of the low and of the high 64 bits of the squares */
+    sql_wide high_squares;
     int64_t count;
 };
+
+static inline void add_integer(struct integer_sums *s, int64_t value)
+{
+    sql_wide square = (sql_wide)value * value;
+    s->sum += value;
+    s->low_squares += (uint64_t)square;
+    s->high_squares += square >> 64;
+    s->count++;
+}
 
 static bool integer_many(struct sql_call *call, void *state, const union sql_value *values,
                          size_t count)
 {
     (void)call;
-    struct integer_sums s;
-    memcpy(&s, state, sizeof s);
+    struct integer_sums s = *(struct integer_sums *)state;
     for (size_t i = 0; i < count; i++) {
-        unsigned_wide square = (unsigned_wide)((sql_wide)values[i].integer * values[i].integer);
-        s.sum += values[i].integer;
-        s.low_squares += (uint64_t)square;
-        s.high_squares += square >> 64;
+        add_integer(&s, values[i].integer);
     }
-    s.count += (int64_t)count;
-    memcpy(state, &s, sizeof s);
+    *(struct integer_sums *)state = s;
     return true;
 }
 
 static bool integer_step(struct sql_call *call, void *state)
 {
-    return integer_many(call, state, call->args, 1);
+    add_integer(state, call->args[0].integer);
+    return true;
+}
+
+static bool integer_rows(struct sql_call *call, struct sql_states states,
+                         const union sql_value *const *args, size_t count)
+{
+    (void)call;
+    for (size_t i = 0; i < count; i++) {
+        add_integer(sql_state_of(states, i), args[0][i].integer);
+    }
+    return true;
 }
 
 static bool integer_merge(struct sql_call *call, void *state, const void *later)
 {
     (void)call;
-    struct integer_sums s;
-    struct integer_sums other;
-    memcpy(&s, state, sizeof s);
-    memcpy(&other, later, sizeof other);
-    s.sum += other.sum;
-    s.low_squares += other.low_squares;
-    s.high_squares += other.high_squares;
-    s.count += other.count;
-    memcpy(state, &s, sizeof s);
+    struct integer_sums *s = state;
+    const struct integer_sums *other = later;
+    s->sum += other->sum;
+    s->low_squares += other->low_squares;
+    s->high_squares += other->high_squares;
+    s->count += other->count;
     return true;
 }
 
 static bool integer_finish(struct sql_call *call, void *state)
 {
     struct sql_arena *a = call->arena;
-    struct integer_sums s;
-    memcpy(&s, state, sizeof s);
-    if (s.high_squares == 0) {
-        return finish_exactly(call, s.count, sql_numeric_of(a, s.sum, 0),
-                              sql_numeric_of(a, (sql_wide)s.low_squares, 0));
+    const struct integer_sums *s = state;
+    if (s->high_squares == 0 && s->low_squares <= INT64_MAX && s->sum == (int64_t)s->sum) {
+        return finish_spread(call, s->count,
+                             sql_numeric_of(a, (s->count * s->low_squares) - (s->sum * s->sum), 0));
     }
-    const struct sql_numeric *high = sql_numeric_multiply(
-        a, sql_numeric_of(a, (sql_wide)s.high_squares, 0), sql_numeric_of(a, (sql_wide)1 << 64, 0));
-    return finish_exactly(call, s.count, sql_numeric_of(a, s.sum, 0),
-                          sql_numeric_add(a, high, sql_numeric_of(a, (sql_wide)s.low_squares, 0)));
+    const struct sql_numeric *high = sql_numeric_multiply(a, sql_numeric_of(a, s->high_squares, 0),
+                                                          sql_numeric_of(a, (sql_wide)1 << 64, 0));
+    return finish_exactly(call, s->count, sql_numeric_of(a, s->sum, 0),
+                          sql_numeric_add(a, high, sql_numeric_of(a, s->low_squares, 0)));
 }
 
 struct numeric_sums {
@@ -419,8 +437,8 @@ static void integer_encode(struct sql_call *call, const void *state, struct buf 
     if (s.count > 0) {
         buf_put_varint(out, (uint64_t)s.count);
         sql_put_signed(out, s.sum);
-        sql_put_signed(out, (sql_wide)s.low_squares);
-        sql_put_signed(out, (sql_wide)s.high_squares);
+        sql_put_signed(out, s.low_squares);
+        sql_put_signed(out, s.high_squares);
     }
 }
 
@@ -434,8 +452,8 @@ static void integer_decode(struct sql_call *call, void *state, struct cursor *in
     sql_wide low = sql_read_signed(in, limit);
     sql_wide high = sql_read_signed(in, limit);
     in->bad |= low < 0 || high < 0;
-    s.low_squares = (unsigned_wide)low;
-    s.high_squares = (unsigned_wide)high;
+    s.low_squares = low;
+    s.high_squares = high;
     integer_merge(call, state, &s);
 }
 
@@ -577,7 +595,7 @@ static void integer_restore(struct sql_call *call, void *state, const struct sql
         high > (sql_wide)exact.count << 63) {
         sql_state_fail_parts(call);
     }
-    struct integer_sums s = {sum, (unsigned_wide)low, (unsigned_wide)high, exact.count};
+    struct integer_sums s = {sum, low, high, exact.count};
     memcpy(state, &s, sizeof s);
 }
 
@@ -637,6 +655,7 @@ static const struct sql_aggregate of_integers = {.state_size = sizeof(struct int
                                                  .step = integer_step,
                                                  .finish = integer_finish,
                                                  .step_many = integer_many,
+                                                 .step_rows = integer_rows,
                                                  .merge = integer_merge,
                                                  .codec = &integer_codec};
 static const struct sql_aggregate of_numerics = {.state_size = sizeof(struct numeric_sums),

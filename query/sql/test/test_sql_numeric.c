@@ -40,3 +40,27 @@ TEST(sql_numeric, short_numbers_round_as_long_ones)
                "round(-x, s)::text <> round(0e-40 - x, s)::text",
                "0");
 }
+
+/* Numbers around the limits of one word and of two. A scale of 200 forces arithmetic on limbs. */
+#define EDGES                                                                                      \
+    "WITH n AS (SELECT ((c + d) || 'e-' || s)::numeric x FROM unnest(ARRAY[1, -7, 1e4, "           \
+    "18014398509481984, -1e18, 18446744073709551616, 1e27, 1e35, 1e36]) c, generate_series(-1, "   \
+    "0) d, unnest(ARRAY[0, 1, 18, 40]) s) "
+
+TEST(sql_numeric, machine_arithmetic_agrees_with_limbs)
+{
+    EXPECT_SQL(
+        EDGES
+        "SELECT count(*) FROM n, n m (y) WHERE (x < y) <> (x - y < 0) OR (x = y) <> (x - y = 0)",
+        "0");
+    EXPECT_SQL(EDGES "SELECT bool_and(x / y = round((x + 0e-200) / y, scale(x / y))), "
+                     "bool_and(div(x, y) * y + x % y = x) FROM n, n m (y) WHERE y <> 0",
+               "t|t");
+    EXPECT_SQL(
+        EDGES
+        "SELECT bool_and(sqrt(x) = round(sqrt(x + 0e-200), scale(sqrt(x)))) FROM n WHERE x > 0",
+        "t");
+    EXPECT_SQL(EDGES "SELECT DISTINCT sum(x) = sum(x + 0e-200) FROM n, generate_series(1, 600) i "
+                     "GROUP BY i % 2, scale(x)",
+               "t");
+}

@@ -8,11 +8,12 @@
 
 #include "sql/core/sql_guard.h"
 #include "sql/types/numeric_parts.h"
+#include "sql/types/numeric_wide.h"
 
 enum {
     QUOTIENT_DIGITS_MIN = 16,
+    GROUP_BASE = 10000,
     HASH_FACTOR = 1000000007,
-    WIDE_DIGITS = 38, /* decimal digits that a sql_wide can hold */
 };
 
 const int64_t sql_powers_of_ten[SQL_POWER_COUNT] = {1,
@@ -34,6 +35,17 @@ const int64_t sql_powers_of_ten[SQL_POWER_COUNT] = {1,
                                                     10000000000000000,
                                                     100000000000000000,
                                                     1000000000000000000};
+
+#define THREE_POWERS(first) (first), (first) * 10, (first) * 100
+#define NINE_POWERS(first)                                                                         \
+    THREE_POWERS(first), THREE_POWERS((first) * 1000), THREE_POWERS((first) * 1000000)
+#define WIDE_BASE ((unsigned_wide)BASE)
+
+const unsigned_wide wide_powers[WIDE_DIGITS_MAX + 1] = {
+    NINE_POWERS((unsigned_wide)1),    NINE_POWERS(WIDE_BASE),
+    NINE_POWERS(WIDE_BASE *BASE),     NINE_POWERS(WIDE_BASE *BASE *BASE),
+    (WIDE_BASE * BASE * BASE * BASE),
+};
 
 /* --- the short and long forms --- */
 
@@ -126,6 +138,30 @@ const struct sql_numeric *sql_numeric_of_limbs(struct sql_arena *a, struct limbs
     return (const void *)x;
 }
 
+/* The number must have at most WIDE_DIGITS_MAX digits, and a scale of at most DIGITS_MAX. */
+__attribute__((always_inline)) static inline const struct sql_numeric *pack(struct sql_arena *a,
+                                                                            struct wide_number n)
+{
+    static const uint64_t two_limbs = (uint64_t)BASE * BASE;
+    if (n.size < SQL_SHORT_END && n.scale <= SQL_SHORT_SCALE_MAX) {
+        return sql_short_numeric(n.negative ? -(int64_t)n.size : (int64_t)n.size, n.scale);
+    }
+    /* 10^18 is a multiple of 2^18. Dividing one word by a constant is only a multiplication. */
+    uint64_t high = n.size >> (64 + 18) == 0 ? (uint64_t)(n.size >> 18) / (two_limbs >> 18)
+                                             : (uint64_t)(n.size / two_limbs);
+    uint64_t low = (uint64_t)n.size - (high * two_limbs);
+    struct sql_long_numeric *x = sql_take(a, sizeof *x + (WIDE_LIMBS_MAX * sizeof *x->limbs));
+    x->kind = SQL_NUMERIC_FINITE;
+    x->negative = n.negative && n.size > 0;
+    x->scale = n.scale;
+    x->count = (uint32_t)((n.size > 0) + (n.size >= BASE) + (high > 0) + (high >= BASE));
+    x->limbs[0] = (uint32_t)(low % BASE);
+    x->limbs[1] = (uint32_t)(low / BASE);
+    x->limbs[2] = (uint32_t)(high % BASE);
+    x->limbs[3] = (uint32_t)(high / BASE);
+    return (const void *)x;
+}
+
 const struct sql_numeric *sql_numeric_of(struct sql_arena *a, sql_wide coefficient, int32_t scale)
 {
     const struct sql_numeric *x =
@@ -133,14 +169,13 @@ const struct sql_numeric *sql_numeric_of(struct sql_arena *a, sql_wide coefficie
     if (x != NULL) {
         return x;
     }
-    struct limbs w;
-    w.count = 0;
-    sql_wide rest = coefficient < 0 ? -coefficient : coefficient;
-    for (; rest > UINT64_MAX; rest /= BASE) {
-        w.limbs[w.count++] = (uint32_t)(rest % BASE);
+    unsigned_wide size = coefficient < 0 ? -(unsigned_wide)coefficient : (unsigned_wide)coefficient;
+    if (size < wide_powers[WIDE_DIGITS_MAX] && scale >= 0 && scale <= DIGITS_MAX) {
+        return pack(a, (struct wide_number){size, scale, coefficient < 0});
     }
-    for (uint64_t low = (uint64_t)rest; low > 0; low /= BASE) {
-        w.limbs[w.count++] = (uint32_t)(low % BASE);
+    struct limbs w;
+    for (w.count = 0; size > 0; size /= BASE) {
+        w.limbs[w.count++] = (uint32_t)(size % BASE);
     }
     return sql_numeric_of_limbs(a, &w, scale, coefficient < 0);
 }
@@ -237,13 +272,8 @@ static int32_t common_scale(const struct sql_numeric *x, const struct sql_numeri
                                                        : sql_numeric_scale(y);
 }
 
-int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y)
+static int compare_limbs(const struct sql_numeric *x, const struct sql_numeric *y)
 {
-    int64_t a = 0;
-    int64_t b = 0;
-    if (sql_short_align(x, y, &a, &b) >= 0) {
-        return (a > b) - (a < b);
-    }
     if (sql_numeric_kind(x) == SQL_NUMERIC_NAN || sql_numeric_kind(y) == SQL_NUMERIC_NAN) {
         return (sql_numeric_kind(x) == SQL_NUMERIC_NAN) - (sql_numeric_kind(y) == SQL_NUMERIC_NAN);
     }
@@ -255,6 +285,36 @@ int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y
     load(&v, x, common_scale(x, y));
     load(&w, y, common_scale(x, y));
     return sql_numeric_is_negative(x) ? limbs_compare(&w, &v) : limbs_compare(&v, &w);
+}
+
+/* Returns the size of a number at a scale that is at least its own. If that overflows, the result is
+ * above every size. */
+static inline unsigned_wide size_at(struct wide_number n, int32_t scale)
+{
+    int32_t shift = scale - n.scale < WIDE_DIGITS_MAX ? scale - n.scale : WIDE_DIGITS_MAX;
+    unsigned_wide size = 0;
+    return __builtin_mul_overflow(n.size, wide_powers[shift], &size) ? ~(unsigned_wide)0 : size;
+}
+
+int sql_numeric_compare(const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    int64_t a = 0;
+    int64_t b = 0;
+    if (sql_short_align(x, y, &a, &b) >= 0) {
+        return (a > b) - (a < b);
+    }
+    struct wide_number v;
+    struct wide_number w;
+    if (!wide_unpack(x, &v) || !wide_unpack(y, &w)) {
+        return compare_limbs(x, y);
+    }
+    if (v.scale < w.scale) {
+        v.size = size_at(v, w.scale);
+    } else {
+        w.size = size_at(w, v.scale);
+    }
+    int order = v.negative != w.negative ? 1 : (v.size > w.size) - (v.size < w.size);
+    return v.negative ? -order : order;
 }
 
 uint64_t sql_numeric_hash(const struct sql_numeric *x)
@@ -368,22 +428,55 @@ const struct sql_numeric *sql_numeric_multiply(struct sql_arena *a, const struct
                                 sql_numeric_is_negative(x) != sql_numeric_is_negative(y));
 }
 
-/* The position and the value of the first group of four digits that is not zero. Groups are
- * counted from the point. PostgreSQL derives the scale of a quotient from them. */
-static int32_t leading_group(const struct sql_numeric *x, uint32_t *value)
+/* The first group of four digits that is not zero. Groups are counted from the point. */
+struct leading_group {
+    int32_t position;
+    uint32_t value;
+};
+
+static struct leading_group leading_group_of(const struct sql_numeric *x)
 {
     int32_t exponent = sql_numeric_limb_count(x) > 0 ? sql_numeric_magnitude(x) - 1 : 0;
-    int32_t group = exponent >= 0 ? exponent / 4 : -((3 - exponent) / 4);
-    int32_t position = (group * 4) + sql_numeric_scale(x);
-    if (sql_numeric_is_short(x) && position >= 0 && position < SQL_POWER_COUNT) {
-        *value = (uint32_t)((int64_t)sql_short_size(x) / sql_powers_of_ten[position]);
-        return group;
-    }
-    *value = 0;
+    struct leading_group g = {.position = exponent >> 2};
     for (int32_t i = 3; i >= 0; i--) {
-        *value = (*value * 10) + sql_numeric_digit(x, position + i);
+        g.value =
+            (g.value * 10) + sql_numeric_digit(x, (g.position * 4) + sql_numeric_scale(x) + i);
     }
-    return group;
+    return g;
+}
+
+__attribute__((always_inline)) static inline struct leading_group
+leading_group_of_wide(struct wide_number n)
+{
+    if (n.size == 0) {
+        return (struct leading_group){0};
+    }
+    int32_t position = (wide_digit_count(n.size) - n.scale - 1) >> 2;
+    int32_t below = (position * 4) + n.scale;
+    return (struct leading_group){position,
+                                  (uint32_t)(below > 0 ? wide_quotient(n.size, wide_powers[below])
+                                                       : n.size * wide_powers[-below])};
+}
+
+static inline struct leading_group leading_group_of_short(const struct sql_numeric *x)
+{
+    /* Pad the fraction to whole groups. That cannot overflow for a number that divide_short() takes. */
+    int32_t padding = -sql_short_scale(x) & 3;
+    uint64_t value = sql_short_size(x) * (uint64_t)sql_powers_of_ten[padding];
+    int32_t position = value > 0 ? -(sql_short_scale(x) + padding) / 4 : 0;
+    for (; value >= GROUP_BASE; value /= GROUP_BASE) {
+        position++;
+    }
+    return (struct leading_group){position, (uint32_t)value};
+}
+
+/* PostgreSQL's rule for the scale of a quotient. */
+static inline int32_t quotient_scale(struct leading_group x, struct leading_group y,
+                                     int32_t scale_min)
+{
+    int32_t scale =
+        QUOTIENT_DIGITS_MIN - (4 * (x.position - y.position - (x.value <= y.value ? 1 : 0)));
+    return scale < scale_min ? scale_min : scale;
 }
 
 static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
@@ -393,27 +486,33 @@ static bool check_divisor(struct sql_arena *a, const struct sql_numeric *x,
            sql_fail(a->context, SQLSTATE_DIVISION_BY_ZERO, "division by zero");
 }
 
-/* Fast path that divides in 128 bits. Returns NULL if an operand is in the long form or the scaled
- * dividend would overflow. The divisor must not be zero. */
-static const struct sql_numeric *divide_short(struct sql_arena *a, const struct sql_numeric *x,
-                                              const struct sql_numeric *y, int32_t scale,
-                                              enum sql_rounding rounding)
+/* Fast path that divides in 128 bits. A dividend that would overflow is scaled in several steps, as
+ * in long division. Returns NULL if the divisor is zero or the numbers are too long. */
+__attribute__((always_inline)) static inline const struct sql_numeric *
+divide_wide(struct sql_arena *a, struct wide_number x, struct wide_number y, int32_t scale,
+            enum sql_rounding rounding)
 {
-    int32_t shift = scale + sql_numeric_scale(y) - sql_numeric_scale(x);
-    if (!sql_numeric_is_short(x) || !sql_numeric_is_short(y) || shift < 0 ||
-        sql_numeric_magnitude(x) + sql_short_scale(x) + shift > WIDE_DIGITS) {
+    int32_t shift = scale + y.scale - x.scale;
+    int32_t x_digits = wide_digit_count(x.size);
+    int32_t y_digits = wide_digit_count(y.size);
+    if (y.size == 0 || y_digits == WIDE_DIGITS_MAX || shift < 0 || scale > DIGITS_MAX ||
+        x_digits + shift - y_digits + 1 >= WIDE_DIGITS_MAX) {
         return NULL;
     }
-    sql_wide dividend = sql_short_size(x);
-    for (; shift > 0; shift -= SQL_POWER_COUNT - 1) {
-        dividend *= sql_powers_of_ten[shift < SQL_POWER_COUNT ? shift : SQL_POWER_COUNT - 1];
-    }
-    if (rounding == SQL_ROUND_HALF_AWAY) {
-        dividend += sql_short_size(y) / 2;
-    }
-    sql_wide size = dividend / sql_short_size(y);
-    return sql_numeric_of(
-        a, sql_numeric_is_negative(x) != sql_numeric_is_negative(y) ? -size : size, scale);
+    unsigned_wide size = 0;
+    unsigned_wide rest = x.size;
+    int32_t step_max = WIDE_DIGITS_MAX - x_digits;
+    do {
+        int32_t step = shift < step_max ? shift : step_max;
+        rest *= wide_powers[step];
+        unsigned_wide part = wide_quotient(rest, y.size);
+        rest -= part * y.size;
+        size = (size * wide_powers[step]) + part;
+        shift -= step;
+        step_max = WIDE_DIGITS_MAX - y_digits;
+    } while (shift > 0);
+    size += rounding == SQL_ROUND_HALF_AWAY && 2 * rest >= y.size ? 1U : 0U;
+    return pack(a, (struct wide_number){size, scale, x.negative != y.negative});
 }
 
 const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struct sql_numeric *x,
@@ -427,7 +526,11 @@ const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struc
         return sql_numeric_special(a, stand_in(x) / stand_in(y));
     }
     scale = scale > DIGITS_MAX ? DIGITS_MAX : scale;
-    const struct sql_numeric *quotient = divide_short(a, x, y, scale, rounding);
+    struct wide_number dividend;
+    struct wide_number divisor;
+    const struct sql_numeric *quotient = wide_unpack(x, &dividend) && wide_unpack(y, &divisor)
+                                             ? divide_wide(a, dividend, divisor, scale, rounding)
+                                             : NULL;
     if (quotient != NULL) {
         return quotient;
     }
@@ -445,15 +548,50 @@ const struct sql_numeric *sql_numeric_divide_to(struct sql_arena *a, const struc
                                 sql_numeric_is_negative(x) != sql_numeric_is_negative(y));
 }
 
+__attribute__((noinline)) static const struct sql_numeric *
+divide_long(struct sql_arena *a, const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    struct wide_number v;
+    struct wide_number w;
+    if (wide_unpack(x, &v) && wide_unpack(y, &w)) {
+        int32_t scale = quotient_scale(leading_group_of_wide(v), leading_group_of_wide(w),
+                                       v.scale > w.scale ? v.scale : w.scale);
+        const struct sql_numeric *quotient = divide_wide(a, v, w, scale, SQL_ROUND_HALF_AWAY);
+        if (quotient != NULL) {
+            return quotient;
+        }
+    }
+    int32_t scale = quotient_scale(leading_group_of(x), leading_group_of(y), common_scale(x, y));
+    return sql_numeric_divide_to(a, x, y, scale, SQL_ROUND_HALF_AWAY);
+}
+
+/* Amounts and counts need only one machine division. Returns NULL for other numbers. */
+static inline const struct sql_numeric *
+divide_short(struct sql_arena *a, const struct sql_numeric *x, const struct sql_numeric *y)
+{
+    enum { SIZE_BITS = 54 };
+    uint64_t divisor = sql_short_size(y);
+    if (!sql_numeric_is_short(x) || !sql_numeric_is_short(y) || divisor == 0 ||
+        (sql_short_size(x) | divisor) >> SIZE_BITS != 0) {
+        return NULL;
+    }
+    int32_t scale = quotient_scale(leading_group_of_short(x), leading_group_of_short(y),
+                                   sql_short_scale(x) > sql_short_scale(y) ? sql_short_scale(x)
+                                                                           : sql_short_scale(y));
+    int32_t shift = scale + sql_short_scale(y) - sql_short_scale(x);
+    if (shift > WIDE_DIGITS_MAX || sql_short_size(x) >= wide_powers[WIDE_DIGITS_MAX - shift]) {
+        return NULL;
+    }
+    unsigned_wide size = ((sql_short_size(x) * wide_powers[shift]) + (divisor / 2)) / divisor;
+    return pack(a, (struct wide_number){size, scale,
+                                        (sql_short_coefficient(x) ^ sql_short_coefficient(y)) < 0});
+}
+
 const struct sql_numeric *sql_numeric_divide(struct sql_arena *a, const struct sql_numeric *x,
                                              const struct sql_numeric *y)
 {
-    uint32_t x_first = 0;
-    uint32_t y_first = 0;
-    int32_t groups = leading_group(x, &x_first) - leading_group(y, &y_first);
-    int32_t scale = QUOTIENT_DIGITS_MIN - (4 * (groups - (x_first <= y_first ? 1 : 0)));
-    scale = scale < common_scale(x, y) ? common_scale(x, y) : scale;
-    return sql_numeric_divide_to(a, x, y, scale, SQL_ROUND_HALF_AWAY);
+    const struct sql_numeric *quotient = divide_short(a, x, y);
+    return quotient != NULL ? quotient : divide_long(a, x, y);
 }
 
 const struct sql_numeric *sql_numeric_modulo(struct sql_arena *a, const struct sql_numeric *x,

@@ -6,16 +6,17 @@
 #include <float.h>
 #include <math.h>
 
+#include "sql/types/numeric_wide.h"
+
 enum {
     DIGITS_MAX = SQL_LIMIT_NUMERIC_DIGITS,
     SIGNIFICANT_DIGITS = 16,
     GUARD_DIGITS = 12,
+    EXACT_ROOT_BITS = 50,         /* a double gives such a root with an error below one half */
     SMALL_SQUARE_DIGITS_MAX = 48, /* see small_root() */
     /* A safety limit on series terms and iterations, which converge much earlier. */
     ROUNDS_MAX = 2 * DIGITS_MAX,
 };
-
-__extension__ typedef unsigned __int128 unsigned_wide;
 
 static int32_t larger(int32_t a, int32_t b)
 {
@@ -199,10 +200,34 @@ static const struct sql_numeric *small_root(struct sql_arena *a, const struct sq
     return sql_numeric_of(a, y + (rest > y ? 1 : 0) - (rest <= -y ? 1 : 0), scale);
 }
 
+/* Like small_root(), if the square fits 128 bits and so the root fits one word. */
+static const struct sql_numeric *word_root(struct sql_arena *a, const struct sql_numeric *x,
+                                           int32_t scale)
+{
+    struct wide_number n;
+    if (!wide_unpack(x, &n) || n.negative) {
+        return NULL;
+    }
+    int32_t shift = (2 * scale) - n.scale;
+    if (shift < 0 || shift > WIDE_DIGITS_MAX || n.size == 0 ||
+        n.size >= wide_powers[WIDE_DIGITS_MAX - shift]) {
+        return NULL;
+    }
+    sql_wide square = (sql_wide)(n.size * wide_powers[shift]);
+    int64_t y = (int64_t)sqrt(((double)(int64_t)(square >> 63) * 0x1p63) +
+                              (double)(int64_t)(square & INT64_MAX));
+    if (y >> EXACT_ROOT_BITS != 0) {
+        y += (int64_t)((square - ((sql_wide)y * y)) >> 16) / (y >> 15);
+    }
+    sql_wide rest = square - ((sql_wide)y * y);
+    return sql_numeric_of(a, y + (rest > y ? 1 : 0) - (rest <= -y ? 1 : 0), scale);
+}
+
 const struct sql_numeric *sql_numeric_root_to(struct sql_arena *a, const struct sql_numeric *x,
                                               int32_t scale)
 {
-    const struct sql_numeric *small = small_root(a, x, scale);
+    const struct sql_numeric *small = word_root(a, x, scale);
+    small = small != NULL ? small : small_root(a, x, scale);
     if (small != NULL) {
         return small;
     }
