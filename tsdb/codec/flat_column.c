@@ -509,6 +509,10 @@ size_t flat_column_list_members(const struct flat_column *c, struct flat_rows te
                                 const struct word_set *set, uint16_t *out)
 {
     CHECK(!c->has_strings);
+    uint64_t span = (uint64_t)c->greatest - (uint64_t)c->least;
+    if ((uint64_t)c->least - set->first >= set->count && set->first - (uint64_t)c->least > span) {
+        return 0; /* neither range starts within the other */
+    }
     struct loop l = {LOOP_LIST,  tested,    (uint64_t)c->least - set->first,
                      set->count, set->bits, NULL};
     l.out = out;
