@@ -22,7 +22,8 @@ enum {
     CACHED_SIZE_MAX = 1024 * 1024,
     /* An output batch ends when its buffered rows have built this many bytes of state. */
     LATE_SIZE_MAX = 1024 * 1024,
-    KEY_SIZE = 32, /* approximate bytes in the hash table for each key of a group */
+    KEY_SIZE = 32,             /* approximate bytes in the hash table for each key of a group */
+    CHEAP_CAPACITY_MAX = 4096, /* entries of a hash table that stays in the fastest CPU cache */
     SORTED_GROUPS_MAX = 16,
     SORTED_CALLS_MIN = 3,
     SORTED_ROWS_MIN = 512,
@@ -240,6 +241,10 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
 {
     const struct sql_run_finder *f = &g->finder;
     bool by_row = sql_overflow_is_on(&g->overflow);
+    size_t length_min = 2;
+    if (g->has_cheap_keys) {
+        length_min = g->groups.capacity <= CHEAP_CAPACITY_MAX ? 8 : 3;
+    }
     for (uint32_t i = 0; i < f->inputs.count && !by_row; i++) {
         uint32_t id = sql_expr_at(f->inputs, i)->id;
         const union sql_value *values = g->op.run->columns[id].values;
@@ -247,7 +252,7 @@ static struct sql_runs find_runs(struct grouping *g, size_t count)
          * speed. */
         size_t sample = count < 64 ? count : 64;
         by_row = (f->time == NULL || f->time->id != id) &&
-                 sql_loop_count_changes(values, sample) > sample / (g->has_cheap_keys ? 8 : 2);
+                 sql_loop_count_changes(values, sample) > sample / length_min;
     }
     struct sql_runs runs =
         by_row ? (struct sql_runs){NULL, count} : sql_find_runs(&g->finder, count);
@@ -562,6 +567,30 @@ static size_t catch_up(struct grouping *g)
     return end - g->position;
 }
 
+static void grouping_close(struct sql_operator *op)
+{
+    struct grouping *g = (struct grouping *)op;
+    sql_slices_deinit(&g->slices);
+    for (uint32_t i = 0; g->accumulators != NULL && i < op->plan->calls.count; i++) {
+        sql_accumulator_deinit(&g->accumulators[i]);
+    }
+    sql_overflow_deinit(&g->overflow);
+    sql_key_table_deinit(&g->groups);
+    sql_free(op->run->context, g->blocks.data);
+    sql_arena_deinit(&g->blocks.arena);
+    sql_arena_deinit(&g->blocks.late);
+}
+
+/* Frees the groups and the input after the last output. The next branch of a UNION, for example,
+ * then reuses memory that is already mapped. */
+static void release(struct grouping *g)
+{
+    grouping_close(&g->op);
+    sql_operator_close(g->op.left);
+    g->op.left = NULL;
+    *g = (struct grouping){.op = g->op};
+}
+
 static size_t grouping_next(struct sql_operator *op)
 {
     struct grouping *g = (struct grouping *)op;
@@ -577,6 +606,10 @@ static size_t grouping_next(struct sql_operator *op)
         load(g);
     }
     size_t count = catch_up(g);
+    if (count == 0 && !g->is_fed) {
+        release(g);
+        return 0;
+    }
     for (uint32_t i = 0; i < plan->values.count; i++) {
         sql_emit_stored(op, plan->defined.items[i], &g->groups.keys, i, g->position);
     }
@@ -585,20 +618,6 @@ static size_t grouping_next(struct sql_operator *op)
     }
     g->position += count;
     return count;
-}
-
-static void grouping_close(struct sql_operator *op)
-{
-    struct grouping *g = (struct grouping *)op;
-    sql_slices_deinit(&g->slices);
-    for (uint32_t i = 0; g->accumulators != NULL && i < op->plan->calls.count; i++) {
-        sql_accumulator_deinit(&g->accumulators[i]);
-    }
-    sql_overflow_deinit(&g->overflow);
-    sql_key_table_deinit(&g->groups);
-    sql_free(op->run->context, g->blocks.data);
-    sql_arena_deinit(&g->blocks.arena);
-    sql_arena_deinit(&g->blocks.late);
 }
 
 const struct sql_operator_type sql_aggregate_operator = {sizeof(struct grouping), grouping_next,
