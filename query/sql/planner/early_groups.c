@@ -12,6 +12,10 @@ enum { JOINS_MAX = 8, TEXT_KEYS_MIN = 2 };
 
 static const double rows_min = 2048;
 static const double rows_per_group_min = 8;
+/* So many different texts do not fit the CPU cache. */
+static const double many_texts = 16384;
+static const double rows_per_text_min = 1.5;
+static const double groups_per_text_max = 4;
 /* Joins that drop more than a third of the rows stay below all aggregation. */
 static const double surplus_max = 1.5;
 
@@ -125,16 +129,64 @@ static void add_keys(void *place, struct sql_expr **e)
     }
 }
 
+/* Adds the conditions in a tree of joins that read nothing but 'columns'. */
+static void collect_conditions(struct sql_program *p, const struct sql_plan *plan,
+                               struct sql_list columns, struct sql_list *found)
+{
+    struct sql_list conditions = {0};
+    if (plan->kind == SQL_PLAN_JOIN) {
+        collect_conditions(p, plan->left, columns, found);
+        collect_conditions(p, plan->right, columns, found);
+    } else if (plan->kind == SQL_PLAN_FILTER) {
+        collect_conditions(p, plan->left, columns, found);
+        sql_list_extend(p->arena, &conditions, plan->conditions);
+    }
+    for (uint32_t i = 0; i < plan->scan.pushed.count; i++) {
+        sql_list_add(p->arena, &conditions,
+                     ((struct sql_pushed *)plan->scan.pushed.items[i])->condition);
+    }
+    for (uint32_t i = 0; i < conditions.count; i++) {
+        struct sql_expr *e = conditions.items[i];
+        if (sql_reads_any(e, columns) && sql_reads_only(e, columns) &&
+            sql_expr_find(*found, e) == SIZE_MAX) {
+            sql_list_add(p->arena, found, e);
+        }
+    }
+}
+
+/* Estimates the values of a key that pass the conditions on it, such as two years of a calendar. */
+static double count_values(const struct place *at, struct sql_expr *key)
+{
+    struct sql_program *p = at->program;
+    struct sql_list conditions = {0};
+    collect_conditions(p, *at->input, sql_list_of(p, key, NULL), &conditions);
+    double rows = (*at->input)->rows;
+    return fmax(1, sql_distinct_values(p, key, rows) * sql_selectivity(p, conditions, rows));
+}
+
+/* 'texts' is the most values that a joined text key has. If those are many, each row would miss the
+ * cache for each key, so even small groups pay. */
+static bool pays(double rows, double groups, double texts)
+{
+    return groups * rows_per_group_min <= rows ||
+           (texts >= many_texts && rows >= texts * rows_per_text_min &&
+            groups <= texts * groups_per_text_max);
+}
+
 /* Sets the keys of the place. Returns its estimated groups, or infinity if it is not suitable. */
 static double estimate_groups(struct place *at, const struct sql_plan *aggregation)
 {
     size_t text_count = 0;
+    double texts = 0;
     at->keys = (struct sql_list){0};
     for (uint32_t i = 0; i < aggregation->values.count; i++) {
         struct sql_expr *key = aggregation->values.items[i];
         add_keys(at, &key);
         bool is_joined = !sql_reads_only(key, (*at->input)->columns);
-        text_count += is_joined && sql_type_storage(key->type) == SQL_AS_TEXT ? 1 : 0;
+        if (is_joined && sql_type_storage(key->type) == SQL_AS_TEXT) {
+            text_count++;
+            texts = fmax(texts, sql_distinct_values(at->program, key, 1));
+        }
     }
     for (size_t i = 0; i < at->join_count; i++) {
         sql_plan_visit(at->joins[i], add_keys, at);
@@ -146,13 +198,13 @@ static double estimate_groups(struct place *at, const struct sql_plan *aggregati
     }
     double groups = 1;
     for (uint32_t i = 0; i < at->keys.count; i++) {
-        const struct sql_expr *key = at->keys.items[i];
+        struct sql_expr *key = at->keys.items[i];
         /* Equal values of other types can differ, as 1.0 and 1.00 do. */
         bool is_plain = sql_type_storage(key->type) == SQL_AS_INTEGER || key->type == SQL_TEXT ||
                         key->type == SQL_VARCHAR || key->type == SQL_UUID;
-        groups *= is_plain ? sql_distinct_values(at->program, key, rows) : HUGE_VAL;
+        groups *= is_plain ? count_values(at, key) : HUGE_VAL;
     }
-    return groups * rows_per_group_min <= rows ? groups : HUGE_VAL;
+    return pays(rows, groups, texts) ? fmin(groups, rows) : HUGE_VAL;
 }
 
 /* --- the new plan --- */
@@ -178,6 +230,17 @@ static void rename_keys(void *place, struct sql_expr **e)
     *e = sql_expr_with(at->program, *e, args);
 }
 
+/* The partial results are narrow. If the join stores them, it need not copy the texts of its other
+ * input, and reads those in the order in which they lie in memory. */
+static void prefer_as_build_side(struct sql_plan *join, const struct sql_plan *partial)
+{
+    bool is_left = join->left == partial;
+    double other = (is_left ? join->right : join->left)->rows;
+    if (other >= many_texts && partial->rows <= other * groups_per_text_max) {
+        join->build = is_left ? SQL_KEYS_OF_LEFT : SQL_KEYS_OF_RIGHT;
+    }
+}
+
 static void split(struct place *at, struct sql_plan *aggregation)
 {
     struct sql_program *p = at->program;
@@ -198,6 +261,7 @@ static void split(struct place *at, struct sql_plan *aggregation)
         sql_renew_columns(p, join);
         join->rows = fmax(1, join->rows * at->groups / partial->left->rows);
     }
+    prefer_as_build_side(at->joins[at->join_count - 1], partial);
     sql_plan_visit(aggregation, rename_keys, at);
     aggregation->buckets = (struct sql_list){0};
 }

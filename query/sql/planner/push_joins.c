@@ -287,15 +287,16 @@ static void choose_first_input(struct sql_program *p, struct sql_plan *join,
     bool narrows = false;
     double left = sql_estimate_rows(p, join->left);
     double right = sql_estimate_rows(p, join->right);
-    bool is_left =
-        join->key_source == SQL_KEYS_OF_NONE ? left < right : join->key_source == SQL_KEYS_OF_LEFT;
+    enum sql_key_source chosen =
+        join->key_source != SQL_KEYS_OF_NONE ? join->key_source : join->build;
+    bool is_left = chosen == SQL_KEYS_OF_NONE ? left < right : chosen == SQL_KEYS_OF_LEFT;
     if (join->join == SQL_JOIN_INNER || join->join == (is_left ? SQL_JOIN_LEFT : SQL_JOIN_RIGHT)) {
         pass_filters(p, join, is_left);
         narrows = (is_left ? right : left) >= filtered_rows_min &&
                   pass_bounds(p, join, range, is_left ? 1 : 0);
     }
-    if (join->filtered_keys != 0 || narrows || left > small_rows || right > small_rows ||
-        (is_left && join->join == SQL_JOIN_RIGHT)) {
+    if (join->build != SQL_KEYS_OF_NONE || join->filtered_keys != 0 || narrows ||
+        left > small_rows || right > small_rows || (is_left && join->join == SQL_JOIN_RIGHT)) {
         join->build = is_left ? SQL_KEYS_OF_LEFT : SQL_KEYS_OF_RIGHT;
     }
 }

@@ -26,3 +26,14 @@ TEST(early_groups, an_argument_that_may_fail_stays_above_the_joins)
     EXPECT_CONTAINS(plan, "Functions: avg(");
     sql_fixture_close(&f);
 }
+
+TEST(early_groups, small_groups_pay_before_a_join_with_many_texts)
+{
+    struct sql_fixture f;
+    open_with_series(&f, 24000);
+    expect_rewrite(&f,
+                   "SELECT count(*), sum(mean) FROM (SELECT avg(f.i) mean FROM m f JOIN m d ON d.i "
+                   "= f.i AND d.host = 'h0' GROUP BY d.i::text, d.s) g",
+                   "final_avg");
+    sql_fixture_close(&f);
+}
