@@ -182,6 +182,10 @@ static const size_t *list_resets(const struct promql_window *all)
     for (size_t i = 1; i < end; i++) {
         count += values[i] < values[i - 1];
     }
+    if (count == 0) {
+        static const size_t none = SIZE_MAX;
+        return &none;
+    }
     size_t *resets = sql_take(all->task->scratch, (count + 1) * sizeof *resets);
     for (size_t i = 1, n = 0; n < count; i++) {
         if (values[i] < values[i - 1]) {
@@ -197,16 +201,22 @@ static const size_t *list_resets(const struct promql_window *all)
 struct layout {
     struct promql_period period; /* relative to the window's end */
     size_t sample_count;
+    double interval_count;
     struct reach reach;
     double factor; /* turns a change into the result, unless a counter is near zero */
 };
 
-static struct layout layout_of(const struct promql_window *all, struct promql_period period,
-                               size_t sample_count)
+static inline void set_layout(struct layout *l, struct promql_period p, size_t sample_count,
+                              int64_t range_ms, double divisor)
 {
-    struct reach r = reach_of(period, (double)(sample_count - 1), -all->node->range_ms, 0);
-    return (struct layout){period, sample_count, r,
-                           extend(r, false, 0, 0) / promql_divisor_of(all)};
+    if (p.from_ms != l->period.from_ms || p.to_ms != l->period.to_ms ||
+        sample_count != l->sample_count) {
+        l->period = p;
+        l->sample_count = sample_count;
+        l->interval_count = (double)(sample_count - 1);
+        l->reach = reach_of(p, l->interval_count, -range_ms, 0);
+        l->factor = extend(l->reach, false, 0, 0) / divisor;
+    }
 }
 
 void promql_slide_change(const struct promql_sliding *s)
@@ -238,12 +248,9 @@ void promql_slide_change(const struct promql_sliding *s)
         if (change != 0) {
             int64_t end_ms = promql_end_at(all->task, all->node, step);
             const struct promql_period p = {times[first] - end_ms, times[end - 1] - end_ms};
-            if (p.from_ms != l.period.from_ms || p.to_ms != l.period.to_ms ||
-                end - first != l.sample_count) {
-                l = layout_of(all, p, end - first);
-            }
-            /* The extrapolation goes back by less than twice the sampled time. */
-            bool may_reach_zero = is_counter && values[first] < 2 * change;
+            set_layout(&l, p, end - first, all->node->range_ms, seconds);
+            /* The extrapolation goes back by less than two intervals. */
+            bool may_reach_zero = is_counter && values[first] * l.interval_count <= 2 * change;
             change *=
                 may_reach_zero ? extend(l.reach, true, values[first], change) / seconds : l.factor;
         }

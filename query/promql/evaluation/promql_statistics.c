@@ -99,9 +99,12 @@ static inline void add_float(enum promql_statistic statistic, struct promql_accu
 void promql_accumulate_floats(enum promql_statistic statistic, struct promql_accumulator *each,
                               const struct promql_series *s)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        if (promql_has(s, i)) {
-            add_float(statistic, &each[i], s->values[i]);
+    const double *values = s->values;
+    for (size_t i = 0, count = s->count; i < count; i++) {
+        if (statistic == PROMQL_SUM && metric_value_bits(values[i]) == 0) {
+            each[i].count++; /* most counters are idle, and their rate adds nothing */
+        } else if (!metric_value_is_stale(values[i])) {
+            add_float(statistic, &each[i], values[i]);
         }
     }
 }
