@@ -80,21 +80,38 @@ class Restore:
         return (f"SELECT * FROM rules.kept k"
                 f" WHERE NOT EXISTS (SELECT FROM {self.table} t WHERE {same})")
 
+    def precedes_update(self, run):
+        """Once the leader forces no more checkpoints, an update counts for the restore point."""
+        return any(run.kept[1] == f" FROM CHECKPOINT {int(index)}" and b"update" in causes
+                   and f"{run.database}.{self.table}" in relations.decode().split(", ")
+                   for index, _, causes, relations, _
+                   in run.succeed(run.own, "SHOW CHECKPOINTS").rows)
+
     def send(self, run):
-        answer = run.succeed(run.own, f"RESTORE TABLE {self.table}{run.kept[1]}")
+        """Returns the number of restored rows, or None for the refusal after an update."""
+        text = f"RESTORE TABLE {self.table}{run.kept[1]}"
+        answer = answers.ask(run.own, text)
+        if answer.error == "55000" and not self.key and self.precedes_update(run):
+            return None
+        if answer.error:
+            raise Difference(f"error {answer.error}", f"{answer.message}, in: {text}")
         return sum(int(row[answer.names.index("restored")]) for row in answer.rows
                    if row[0].decode().split(".")[-1] == self.table)
 
     def play(self, run):
         run.end_transaction()
+        count, is_known = self.send(run), self.table not in run.lost
+        if count is None:
+            run.outcomes["restores refused after an update"] += 1
+            run.changed(self.table)
+            return
         wanted = run.oracle.connection.execute(
             f"INSERT INTO {self.table} {self.missing()}").rowcount
-        count, is_known = self.send(run), self.table not in run.lost
         run.lost.discard(self.table)
         run.changed(self.table)
         if is_known and count != wanted:
             raise Difference("another count of RESTORE", f"{count}, the oracle has {wanted}")
-        if again := self.send(run):
+        if (again := self.send(run)) != 0:
             raise Difference("a repeated RESTORE added rows", again)
         run.outcomes["restored rows"] += count
 
