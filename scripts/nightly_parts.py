@@ -145,7 +145,7 @@ PARTS = [
              model(2.5, 2, "dev", "--ended --tier --mistakes --seeds 200"),
              simulate(2, 120, {"--ended": 2000, "--ended --rollups": 1500,
                                "--ended --tier": 1500})]),
-    Part("soak", "most features on three nodes with kills; no resource may grow",
+    Part("soak", "three years of most features, with kills; no resource may grow",
          build("dev", PROGRAMS), [
              Command(SOAK_SECONDS / 60 + 3, int(5 * SOAK_SECONDS), "operations",
                      f"{RUN} cluster-tests/soak/soak.py build/dev/bin --seconds {SOAK_SECONDS} "
@@ -190,7 +190,6 @@ PARTS = [
                 "ctest --preset fuzz", CTEST_PASSED)]),
     Part("arm64", "unit tests and a mixed cluster under QEMU", [], [
         Command(15, 500, "tests", "scripts/test-arm64", built=r"^build \(arm64\): \d+ s")]),
-    Part("machine", "the package in a virtual machine, with systemd and power cuts",
-         ["scripts/setup --machine", "scripts/package"], [
-             Command(15, 1, "tests", "scripts/test-machine")]),
+    Part("machine", "the package in a virtual machine, with systemd and power cuts", [], [
+        Command(15, 20, "tests", "scripts/test-machine", built=r"^Linux \d")]),
 ]

@@ -16,6 +16,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Sequence
+from typing import Any
 
 from nodes import WAIT_SECONDS, Failure
 from sql_nodes import SqlCluster
@@ -133,8 +134,8 @@ class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
 class DistantCluster(SqlCluster):
     """Three nodes that reach each other through 'links'. Clients reach them directly."""
 
-    def __init__(self, programs: str) -> None:
-        super().__init__(programs, 3)
+    def __init__(self, programs: str, **options: Any) -> None:
+        super().__init__(programs, 3, **options)
         self.links = SlowLinks(self.peers)
 
     def peer_flags(self, i: int) -> list[str]:

@@ -9,14 +9,20 @@ from nodes import Failure
 from sql_nodes import SqlCluster
 
 
+def remove_shared_memory(pid):
+    """A node that is killed leaves that of libfaketime behind."""
+    for name in (f"faketime_shm_{pid}", f"sem.faketime_sem_{pid}"):
+        pathlib.Path("/dev/shm", name).unlink(missing_ok=True)
+
+
 class ClockCluster(SqlCluster):
-    def __init__(self, programs, count):
-        super().__init__(programs, count)
+    def __init__(self, programs, count, **options):
         libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
         if not libraries:
-            self.__exit__()
             raise Failure("libfaketime is missing: run scripts/setup")
-        self.flags.append(f"--archive-dir={self.folder}/archive")
+        super().__init__(programs, count, **options)
+        self.archive = f"{self.folder}/archive"
+        self.flags.append(f"--archive-dir={self.archive}")
         self.set_clocks("+0")
         for i in range(count):
             self.variables[i] = {
@@ -24,13 +30,17 @@ class ClockCluster(SqlCluster):
                 "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
                 "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
 
+    def stop(self, i, number):
+        pid = self.processes[i].pid
+        code = super().stop(i, number)
+        remove_shared_memory(pid)
+        return code
+
     def end(self):
-        """A node that is killed leaves the shared memory of libfaketime behind."""
         pids = [process.pid for process in self.processes if process is not None]
         super().end()
         for pid in pids:
-            for name in (f"faketime_shm_{pid}", f"sem.faketime_sem_{pid}"):
-                pathlib.Path("/dev/shm", name).unlink(missing_ok=True)
+            remove_shared_memory(pid)
 
     def set_clocks(self, offset, *nodes):
         for i in nodes or range(self.count):

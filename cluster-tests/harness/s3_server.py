@@ -53,7 +53,8 @@ def clear_environment(home):
 
 
 class S3Server:
-    def __init__(self):
+    def __init__(self, clock_skew_seconds=900):
+        self.clock_skew_seconds = clock_skew_seconds
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="tidemark-s3-"))
         self.ports = dict(zip(LISTENERS, free_ports(len(LISTENERS), self)))
         self.swift = self.memcached = None
@@ -80,7 +81,8 @@ class S3Server:
                  "-t", "1", "-u", "nobody"])
         with open(self.folder / "log", "ab") as log:
             self.swift = subprocess.Popen(
-                [sys.executable, "-B", __file__, self.folder, *map(str, self.ports.values())],
+                [sys.executable, "-B", __file__, self.folder, str(self.clock_skew_seconds),
+                 *map(str, self.ports.values())],
                 stdout=log, stderr=log, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
         await_server("Swift", self.swift, self.folder / "log", lambda: self.request("GET", "/"),
                      WAIT_SECONDS)
@@ -150,7 +152,7 @@ def proxy_of(conf, ports):
     return app
 
 
-def serve(folder, ports):
+def serve(folder, clock_skew_seconds, ports):
     import eventlet
     import eventlet.wsgi
     from swift.common import utils
@@ -171,7 +173,7 @@ def serve(folder, ports):
     write_rings(folder, ports)
     apps = {"account": AccountController(conf), "container": ContainerController(conf),
             "object": ObjectController(conf)}
-    apps["plain"] = proxy_of(conf, ports)
+    apps["plain"] = proxy_of({**conf, "allowable_clock_skew": clock_skew_seconds}, ports)
     if os.path.exists(f"{folder}/certs"):
         apps["tls"] = apps["plain"]
     pool = eventlet.GreenPool()
@@ -187,4 +189,4 @@ def serve(folder, ports):
 
 
 if __name__ == "__main__":
-    serve(sys.argv[1], dict(zip(LISTENERS, map(int, sys.argv[2:]))))
+    serve(sys.argv[1], sys.argv[2], dict(zip(LISTENERS, map(int, sys.argv[3:]))))

@@ -13,8 +13,11 @@ from sql_load import ACCOUNTS, BALANCE, TOTAL
 SETTINGS = {
     "raft.election_timeout": "2s",  # so that n1 keeps the lead on a slow machine
     "ts.wal.checkpoint_interval": "10s",
-    "ts.tier.cold_after": "2s",
-    "ts.checkpoint.keep": "20s",  # so that the disk reaches its level in the first half
+    "ts.tier.cold_after": "1d",
+    "ts.series.retire_after": "1d",
+    "ts.series.retire_interval": "5s",
+    "ts.series.retire_min_count": "500",
+    "ts.checkpoint.keep": "60s",  # of real time; the disk reaches its level in the first half
     "min_wal_size": "8MB",
     "autovacuum_naptime": "20s",
     "wal_level": "logical",

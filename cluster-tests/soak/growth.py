@@ -11,6 +11,8 @@ import dataclasses
 
 MIB = 1024 * 1024
 SAMPLES_MIN = 5  # in each third
+SLOWDOWN_SHARE_MAX = 0.5
+SLOWDOWN_NOISE_MS = 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,6 +25,7 @@ class Limit:
 LIMITS = {
     "resident MiB": Limit(0.25, 4, MIB),
     "allocated MiB": Limit(0.25, 4, MIB),
+    "active series": Limit(100, 2000),  # 1,200 pods end each minute
     "open files": Limit(0.5, 10),
     "threads": Limit(0.1, 2),
     "files": Limit(0.5, 10),
@@ -58,3 +61,13 @@ def judge(samples, seconds, limit):
     minutes = 2 * third / 60
     return Verdict(before, after, (after - before) / minutes,
                    max(limit.per_minute * minutes, limit.noise))
+
+
+def judge_durations(samples, seconds):
+    """In milliseconds. Compares the second sixth of the run with the last, when the cluster is
+    about four times as old."""
+    sixth = seconds / 6
+    before = 1000 * floor_of(samples, sixth, 2 * sixth)
+    after = 1000 * floor_of(samples, 5 * sixth, seconds)
+    return Verdict(before, after, (after - before) / (4 * sixth / 60),
+                   SLOWDOWN_SHARE_MAX * before + SLOWDOWN_NOISE_MS)

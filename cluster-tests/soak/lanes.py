@@ -9,7 +9,9 @@ A feature is a function that takes a Client. It ends in one of four ways:
     any other exception              the soak fails
 """
 
+import collections
 import dataclasses
+import datetime
 import http.client
 import random
 import subprocess
@@ -23,6 +25,8 @@ import psycopg
 # What a kill, an election or a slow machine may cause. 57014 is the statement timeout.
 INTERRUPTIONS = {"08006", "40001", "40003", "57014", "57P01", "57P03"}
 TIMEOUT_SECONDS = 120
+RETRY_SECONDS = 0.5
+DAY_MS = 86_400_000
 
 
 class Wrong(Exception):
@@ -42,6 +46,10 @@ def expect(found, wanted, what):
         raise Wrong(f"{what}: {found!r} instead of {wanted!r}")
 
 
+def moment(ms):
+    return datetime.datetime.fromtimestamp(ms / 1000, datetime.timezone.utc)
+
+
 def is_interruption(error):
     if isinstance(error, psycopg.Error) and error.sqlstate is not None:
         return error.sqlstate in INTERRUPTIONS
@@ -58,9 +66,27 @@ class Client:
         self.node = 0
         self.connections = {}
 
-    def choose_node(self):
+    def ms_ago(self, days):
+        """By the test clock, which no node is ahead of."""
+        return int(time.time() * 1000 + (self.cluster.days - days) * DAY_MS)
+
+    def insist(self, node, run):
+        """Repeats a feature on one node until it has run."""
+        deadline = time.monotonic() + TIMEOUT_SECONDS
+        while True:
+            self.choose_node([node])
+            try:
+                return run(self)
+            except Exception as error:
+                if not (isinstance(error, NoEffect) or is_interruption(error)):
+                    raise
+                if time.monotonic() > deadline:
+                    raise Wrong(f"still {error!r} after {TIMEOUT_SECONDS} s") from error
+            time.sleep(RETRY_SECONDS)
+
+    def choose_node(self, nodes):
         """A lost connection is replaced only here, so that no transaction goes on in a new one."""
-        self.node = self.random.choice(sorted(self.cluster.serving))
+        self.node = self.random.choice(sorted(nodes))
         process, connection = self.connections.get(self.node, (None, None))
         if connection and (connection.closed or process is not self.cluster.processes[self.node]):
             connection.close()
@@ -116,7 +142,10 @@ class Client:
 class Feature:
     name: str
     period_seconds: float
-    run: Callable[[Client], None]
+    run: Callable[[Client], float | None]
+    at_end: Callable[[Client], None] | None = None  # must run on every node after the load
+    is_timed: bool = False  # 'run' returns a duration, which must stay level
+    durations: list = dataclasses.field(default_factory=list)  # with their seconds in the soak
     ran: list = dataclasses.field(default_factory=lambda: [0, 0])  # in each half of the soak
     interruptions: list = dataclasses.field(default_factory=list)  # their messages
     fault_count: int = 0
@@ -132,6 +161,7 @@ class Lane(threading.Thread):
         self.features = features
         self.clock = clock
         self.speed = speed
+        self.ran_by_node = collections.Counter()
 
     def run(self):
         due = [self.client.random.uniform(0, f.period_seconds / self.speed) for f in self.features]
@@ -142,9 +172,12 @@ class Lane(threading.Thread):
 
     def run_feature(self, feature):
         with self.client.cluster.pause:
-            self.client.choose_node()
+            self.client.choose_node(self.client.cluster.serving)
         try:
-            feature.run(self.client)
+            duration = feature.run(self.client)
+            if feature.is_timed:
+                feature.durations.append((self.clock.now(), duration))
+            self.ran_by_node[self.client.node] += 1
             feature.ran[self.clock.now() > self.clock.seconds / 2] += 1
         except NoEffect:
             pass

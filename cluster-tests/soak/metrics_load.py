@@ -11,7 +11,7 @@ import urllib.parse
 
 from lanes import Feature, Interrupted
 from harness import messages
-from series_load import COLUMNS, KEPT, RETENTION_SECONDS, Ledger
+from series_load import COLUMNS, KEPT, RETENTION_DAYS, Ledger
 
 API = "/prometheus/defaultdb/api/v1"
 PROTOBUF = {"content-type": "application/x-protobuf"}
@@ -21,7 +21,7 @@ OTLP_GAUGE = 5
 SCHEMA = [
     f"""CREATE TABLE samples (time timestamptz(3) NOT NULL, value float8)
         TAGS (__name__ text NOT NULL, job text NULL, instance text NULL, labels text NULL)
-        PRIMARY TAGS (__name__, job, instance, labels) RETENTIONS {RETENTION_SECONDS}s""",
+        PRIMARY TAGS (__name__, job, instance, labels) RETENTIONS {RETENTION_DAYS}d""",
     f"CREATE TABLE by_json ({COLUMNS}, CHECK (v >= 0)) {KEPT}",
 ]
 
@@ -59,9 +59,9 @@ def totals_of(pairs):
 
 
 def read_promql(client, metric):
-    query = f'sum by (batch, host) (sum_over_time({metric}{{host=~"h.+"}}[5m]))'
-    result = ask(client, f"{API}/query", query=query)["data"]["result"]
-    return totals_of((series["metric"]["batch"], series["value"][1]) for series in result)
+    query = f'sum by (batch, host) (sum_over_time({metric}{{host=~"h.+"}}[{RETENTION_DAYS}d]))'
+    data = ask(client, f"{API}/query", query=query, time=client.ms_ago(0) / 1000)["data"]
+    return totals_of((series["metric"]["batch"], series["value"][1]) for series in data["result"])
 
 
 def read_remotely(client, metric):
@@ -93,6 +93,6 @@ def lanes():
              Feature("PromQL", 3, remote.check),
              Feature("OTLP", 2, otlp.write),
              Feature("remote read", 5, otlp.check),
-             Feature("dropping metadata", RETENTION_SECONDS, drop_metadata),
+             Feature("dropping metadata", 60, drop_metadata),
              Feature("JSON", 1, records.write),
              Feature("InfluxQL", 3, records.check)]]

@@ -1,44 +1,35 @@
 # SPDX-License-Identifier: Apache-2.0
 """Writes to time-series tables through each protocol, and the checks of their rows.
 
-Every row expires after a minute. It is already a few seconds old when it is written, which lets its
-part go cold beside the live writes.
+Every row expires after 20 days of the test clock. It is already two days old when it is written,
+which lets its part go cold beside the live writes.
 """
 
-import datetime
 import itertools
 import os
-import time
 
-from lanes import Feature, NoEffect, Wrong, expect
+from lanes import Feature, NoEffect, Wrong, expect, moment
 
-RETENTION_SECONDS = 60
-AGE_SECONDS = 5
+RETENTION_DAYS = 20
+AGE_DAYS = 2
+RECENT_DAYS = 12
 HOSTS = 40  # a batch has a row for each
 COLUMNS = "ts timestamptz NOT NULL, batch bigint, v bigint, note text"
-KEPT = f"TAGS (host text NOT NULL) PRIMARY TAGS (host) RETENTIONS {RETENTION_SECONDS}s"
+KEPT = f"TAGS (host text NOT NULL) PRIMARY TAGS (host) RETENTIONS {RETENTION_DAYS}d"
 SCHEMA = [
     *(f"CREATE TABLE {name} ({COLUMNS}) {KEPT}"
       for name in ("by_lines", "by_grpc", "by_sql", "pods")),
     f"CREATE TABLE hyper ({COLUMNS}, host text NOT NULL, CHECK (v >= 0), UNIQUE (host, ts))",
     "SELECT create_hypertable('hyper', by_range('ts'))",
-    f"SELECT add_retention_policy('hyper', interval '{RETENTION_SECONDS} seconds')",
-    """CREATE MATERIALIZED VIEW lines_5s RETENTIONS 80s AS
-       SELECT time_bucket('5 seconds', ts) AS bucket, host, count(v) AS n, sum(v) AS total
+    f"SELECT add_retention_policy('hyper', interval '{RETENTION_DAYS} days')",
+    """CREATE MATERIALIZED VIEW lines_2d RETENTIONS 28d AS
+       SELECT time_bucket('2 days', ts) AS bucket, host, count(v) AS n, sum(v) AS total
        FROM by_lines GROUP BY 1, 2""",
-    """CREATE MATERIALIZED VIEW lines_10s RETENTIONS 100s AS
-       SELECT time_bucket('10 seconds', bucket) AS bucket, sum(n) AS n FROM lines_5s GROUP BY 1""",
-    """CREATE MATERIALIZED VIEW hyper_5s RETENTIONS 80s AS
-       SELECT time_bucket('5 seconds', ts) AS bucket, host, max(v) FROM hyper GROUP BY 1, 2""",
+    """CREATE MATERIALIZED VIEW lines_4d RETENTIONS 36d AS
+       SELECT time_bucket('4 days', bucket) AS bucket, sum(n) AS n FROM lines_2d GROUP BY 1""",
+    """CREATE MATERIALIZED VIEW hyper_2d RETENTIONS 28d AS
+       SELECT time_bucket('2 days', ts) AS bucket, host, max(v) FROM hyper GROUP BY 1, 2""",
 ]
-
-
-def moment(ms):
-    return datetime.datetime.fromtimestamp(ms / 1000, datetime.timezone.utc)
-
-
-def ms_ago(seconds):
-    return int((time.time() - seconds) * 1000)
 
 
 def send_lines(client, table, rows):
@@ -87,7 +78,7 @@ class Ledger:
 
     def write(self, client):
         batch = next(self.batches)
-        self.last_ms = ms = max(ms_ago(AGE_SECONDS), self.last_ms + 1)
+        self.last_ms = ms = max(client.ms_ago(AGE_DAYS), self.last_ms + 1)
         self.send(client, self.table, [
             (ms, self.host_of(batch, i), batch, batch + i, f"n{client.random.getrandbits(128):x}")
             for i in range(HOSTS)])
@@ -95,7 +86,7 @@ class Ledger:
 
     def check(self, client):
         found = self.read(client, self.table)
-        expired_ms = ms_ago(RETENTION_SECONDS - 1)
+        expired_ms = client.ms_ago(RETENTION_DAYS)
         self.acknowledged = {b: ms for b, ms in self.acknowledged.items() if ms > expired_ms}
         for batch in self.acknowledged:
             expect(found.get(batch), (HOSTS, HOSTS * batch + sum(range(HOSTS))),
@@ -108,12 +99,12 @@ def change_rows(client):
     """Of a table and a hypertable, also in cold parts. No sum of a ledger changes."""
     host = f"h{client.random.randrange(HOSTS)}"
     changed = client.sql("UPDATE by_sql SET note = 'changed' WHERE host = %s AND ts > %s",
-                         (host, moment(ms_ago(40))))
+                         (host, moment(client.ms_ago(RECENT_DAYS))))
     client.sql("INSERT INTO hyper SELECT ts, batch, v, note, host FROM hyper WHERE host = %s "
                "ORDER BY ts DESC LIMIT 3 ON CONFLICT (host, ts) DO UPDATE SET note = 'again'",
                (host,))
     client.sql("DELETE FROM by_sql WHERE host = %s AND ts < %s",
-               (host, moment(ms_ago(RETENTION_SECONDS))))
+               (host, moment(client.ms_ago(RETENTION_DAYS))))
     if not changed:
         raise NoEffect
 
@@ -130,15 +121,15 @@ def check_series_removal(client):
 
 
 def check_views(client):
-    since = moment(ms_ago(40) // 10000 * 10000)
+    since = client.value("SELECT time_bucket('4 days', %s)", (moment(client.ms_ago(RECENT_DAYS)),))
     with client.connection.transaction():
         client.sql("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
         from_views = [client.value(f"SELECT sum(n) FROM {view} WHERE bucket >= %s", (since,))
-                      for view in ("lines_5s", "lines_10s")]
+                      for view in ("lines_2d", "lines_4d")]
         client.sql("SET LOCAL push_down = off")
         from_rows = client.value("SELECT count(v) FROM by_lines WHERE ts >= %s", (since,))
         oldest = client.value("SELECT min(ts) FROM by_lines")
-    client.sql("SELECT max(max) FROM hyper_5s")
+    client.sql("SELECT max(max) FROM hyper_2d")
     if not from_rows or oldest >= since:  # the views may then have frozen buckets in the range
         raise NoEffect
     if from_views != [from_rows] * 2:

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs most features on three nodes with kills, on bounded data. Fails if memory, files,
-threads or disk use grow in the second half, if a result is wrong, or if a feature has not run."""
+"""Runs most features on three nodes with kills, while a test clock passes through years. Fails if
+a resource or the time of a query grows, if a result is wrong, or if a feature has not run."""
 
 import argparse
 import collections
@@ -15,16 +15,23 @@ import shutil
 import signal
 import sys
 
+import psycopg
+
 import admin_load
+import alert_load
+import fleet_load
 import metrics_load
 from harness import Failure, s3_server, tail
+from harness.receiver import Receiver
 import series_load
 import sql_load
-from growth import LIMITS, MIB, judge
-from lanes import TIMEOUT_SECONDS, Client, Clock, Interrupted, Lane, Wrong
-from servers import Servers, measure_folder
+from growth import LIMITS, MIB, judge, judge_durations
+from lanes import TIMEOUT_SECONDS, Client, Clock, Feature, Interrupted, Lane, NoEffect, Wrong
+from servers import DAYS_MAX, Servers, measure_folders
 
-LOADS = (admin_load, metrics_load, series_load, sql_load)
+LOADS = (admin_load, alert_load, fleet_load, metrics_load, series_load, sql_load)
+DAY_SECONDS = 3
+DAYS_MIN = 40
 SAMPLE_SECONDS = 3
 PROGRESS_SECONDS = 60
 LEADING_SHARE_MIN = 0.25  # of the second half, for n1
@@ -37,18 +44,25 @@ def parse_arguments():
     parser.add_argument("--seconds", type=float, default=3600,
                         help="the length of the load (3600); a soak of a few minutes can miss a "
                              "slow leak, and can take a swing in the number of parts for growth")
+    parser.add_argument("--days", type=int,
+                        help=f"how far the test clock goes (a day for each {DAY_SECONDS} seconds, "
+                             f"up to {DAYS_MAX})")
     parser.add_argument("--speed", type=float, default=1,
                         help="a factor for the rate of all operations (1)")
     parser.add_argument("--seed", type=int, default=random.randrange(10**9),
                         help="repeats the random choices, but not the timing")
     parser.add_argument("--keep", metavar="DIR", type=pathlib.Path,
                         help="save the logs, the interruptions and the samples in this directory")
-    return parser.parse_args()
+    options = parser.parse_args()
+    options.days = options.days or min(max(int(options.seconds / DAY_SECONDS), DAYS_MIN), DAYS_MAX)
+    if not DAYS_MIN <= options.days <= DAYS_MAX:
+        parser.error(f"--days must be from {DAYS_MIN}, so that rows expire, to {DAYS_MAX}")
+    return options
 
 
 def start_store(stack):
     """Returns its URL. The environment then names this store and no other."""
-    server = stack.enter_context(s3_server.S3Server())
+    server = stack.enter_context(s3_server.S3Server(clock_skew_seconds=(DAYS_MAX + 1) * 86400))
     s3_server.clear_environment(server.folder)
     os.environ.update(server.variables())
     server.start()
@@ -63,30 +77,51 @@ def create_schema(cluster):
                 connection.execute(statement)
 
 
+def calendar_lane(cluster, clock, options):
+    """The cluster holds each leap of its clocks until an admin accepts it."""
+    def advance(client):
+        cluster.set_day(int(options.days * min(clock.now() / clock.seconds, 1)))
+        if client.value("SELECT accept_clock()").timestamp() * 1000 < client.ms_ago(0.5):
+            raise NoEffect
+
+    feature = Feature("the test clock", 1, advance, at_end=advance)
+    return Lane(Client(cluster, options.seed), [feature], clock, speed=1)
+
+
+def measure_copies(cluster, node):
+    """Without the cold parts, because they have the history, which grows."""
+    copies = measure_folders(cluster.backup, cluster.archive)
+    return {"files": copies["files"] - node["cold parts"],
+            "disk MiB": copies["disk MiB"] - node["cold MiB"]}
+
+
 def watch(cluster, clock, lanes, samples):
     """Measures until the time is over. 'samples' gets a list for each subject and measurement."""
     progress = PROGRESS_SECONDS
     while clock.wait_until(clock.now() + SAMPLE_SECONDS):
         for node in cluster.ended():
             raise Failure(f"n{node + 1} ended by itself; it said last:\n{tail(cluster.log(node))}")
-        measured = {COPIES: measure_folder(cluster.copies)}
+        measured = {}
         for node in sorted(cluster.serving):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 measured[f"n{node + 1}"] = cluster.measure(node)
+        if "n1" in measured:
+            measured[COPIES] = measure_copies(cluster, measured["n1"])
         for subject, values in measured.items():
             for name, value in values.items():
                 samples[subject, name].append((clock.now(), value))
         if clock.now() >= progress:
             progress += PROGRESS_SECONDS
-            print_progress(clock, lanes, measured)
+            print_progress(cluster, clock, lanes, measured)
 
 
-def print_progress(clock, lanes, measured):
+def print_progress(cluster, clock, lanes, measured):
     operations = sum(sum(feature.ran) for lane in lanes for feature in lane.features)
     nodes = [f"{subject}{'*' if m['leads'] else ''} {m['resident MiB'] / MIB:.0f}/"
              f"{m['allocated MiB'] / MIB:.0f}/{m['disk MiB'] / MIB:.0f}"
              for subject, m in measured.items() if subject != COPIES]
-    print(f"{clock.now():5.0f} s {operations:7} operations   resident/allocated/disk MiB:", *nodes)
+    print(f"{clock.now():5.0f} s  day {cluster.days:4} {operations:7} operations   "
+          "resident/allocated/disk MiB:", *nodes)
 
 
 def report_features(lanes):
@@ -109,7 +144,7 @@ def report_features(lanes):
 
 def print_rate(lanes, options):
     features = [feature for lane in lanes for feature in lane.features]
-    planned = sum(options.speed / feature.period_seconds for feature in features)
+    planned = sum(lane.speed / f.period_seconds for lane in lanes for f in lane.features)
     reached = sum(feature.ran[1] for feature in features) / (options.seconds / 2)
     print(f"operations a second in the second half: {reached:.1f} of {planned:.1f}")
 
@@ -133,16 +168,48 @@ def report_growth(samples, seconds):
                 yield f"{title}: grows by {v.per_minute:.2f} a minute"
 
 
+def report_durations(lanes, seconds):
+    print(f"\n{'floors of query times, ms':34}{'early':>9}{'last':>9}{'allowed rise':>14}")
+    for feature in (f for lane in lanes for f in lane.features if f.is_timed):
+        try:
+            v = judge_durations(feature.durations, seconds)
+        except ValueError as error:
+            yield f"{feature.name}: {error}"
+            continue
+        print(f"{feature.name:34}{v.before:9.1f}{v.after:9.1f}{v.allowed:14.1f}")
+        if v.grows:
+            yield f"{feature.name}: slowed down from {v.before:.1f} to {v.after:.1f} ms"
+
+
+def report_nodes(cluster, lanes):
+    counts = [sum(lane.ran_by_node[node] for lane in lanes) for node in range(cluster.count)]
+    print(f"{sum(counts)} operations in {cluster.days} days; by node:", *counts)
+    if not all(counts):
+        yield "the clients have not used every node"
+
+
 def report_roles(cluster, samples, seconds):
     leads = [value for second, value in samples["n1", "leads"] if second > seconds / 2]
     share = sum(leads) / max(len(leads), 1)
     print(f"\nkills: {cluster.kills['leader']} of a leader, {cluster.kills['follower']} of a "
-          f"follower; n1 has led for {share:.0%} of the second half")
+          f"follower, {cluster.wipes} with a wipe; n1 has led for {share:.0%} of the second half")
+    if not cluster.wipes:
+        yield "no node was wiped"
     if share < LEADING_SHARE_MIN:
         yield "n1 has led too little"
     for role, count in cluster.kills.items():
         if not count:
             yield f"no {role} was killed"
+
+
+def finish_features(cluster, lanes):
+    client = Client(cluster, 0)
+    for feature in (f for lane in lanes for f in lane.features if f.at_end):
+        try:
+            for node in range(cluster.count):
+                client.insist(node, feature.at_end)
+        except (Wrong, psycopg.Error) as error:
+            yield f"{feature.name}, at the end on n{client.node + 1}: {error}"
 
 
 def check_end(cluster):
@@ -175,8 +242,9 @@ def soak(cluster, options, stack):
     """Returns the problems."""
     create_schema(cluster)
     clock = Clock(options.seconds)
-    lanes = [Lane(Client(cluster, f"{options.seed} {features[0].name}"), features, clock,
-                  options.speed) for load in LOADS for features in load.lanes()]
+    lanes = [calendar_lane(cluster, clock, options)]
+    lanes += [Lane(Client(cluster, f"{options.seed} {features[0].name}"), features, clock,
+                   options.speed) for load in LOADS for features in load.lanes()]
     samples = collections.defaultdict(list)
     if options.keep:
         stack.callback(save, cluster, lanes, samples, options.keep)
@@ -193,9 +261,10 @@ def soak(cluster, options, stack):
     for lane in lanes:
         lane.join(3 * TIMEOUT_SECONDS)
     problems = [*report_features(lanes), *report_growth(samples, options.seconds),
-                *report_roles(cluster, samples, options.seconds)]
+                *report_durations(lanes, options.seconds),
+                *report_roles(cluster, samples, options.seconds), *report_nodes(cluster, lanes)]
     print_rate(lanes, options)
-    return [*problems, *check_end(cluster)]
+    return [*problems, *finish_features(cluster, lanes), *check_end(cluster)]
 
 
 def main():
@@ -207,7 +276,8 @@ def main():
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     print(f"soak: {options.seconds:.0f} s with --seed {options.seed}; * marks the leader")
     with contextlib.ExitStack() as stack:
-        cluster = Servers(os.path.abspath(options.programs), start_store(stack))
+        cluster = Servers(os.path.abspath(options.programs), start_store(stack),
+                          stack.enter_context(Receiver()))
         stack.enter_context(cluster)
         try:
             problems = soak(cluster, options, stack)

@@ -4,7 +4,7 @@
 import random
 import unittest
 
-from growth import LIMITS, MIB, judge
+from growth import LIMITS, MIB, judge, judge_durations
 
 HOUR = 3600
 
@@ -45,6 +45,12 @@ class Growth(unittest.TestCase):
     def test_a_leak_of_one_a_minute_fails(self):
         for name in ("open files", "threads", "files", "disk MiB"):
             self.assertTrue(grows(lambda minute: 30 + minute, name, noise=1), name)
+
+    def test_a_query_may_be_delayed_but_not_slow_down_with_age(self):
+        delayed = [(second, 0.01 + second % 2 * second / HOUR) for second in range(HOUR)]
+        ageing = [(second, 0.01 + 0.02 * second / HOUR) for second in range(HOUR)]
+        self.assertFalse(judge_durations(delayed, HOUR).grows)
+        self.assertTrue(judge_durations(ageing, HOUR).grows)
 
     def test_missing_samples_do_not_pass(self):
         with self.assertRaises(ValueError):
