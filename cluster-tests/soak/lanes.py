@@ -14,6 +14,7 @@ import dataclasses
 import datetime
 import http.client
 import random
+import ssl
 import subprocess
 import threading
 import time
@@ -54,7 +55,8 @@ def is_interruption(error):
     if isinstance(error, psycopg.Error) and error.sqlstate is not None:
         return error.sqlstate in INTERRUPTIONS
     return isinstance(error, (Interrupted, psycopg.OperationalError, ConnectionError, TimeoutError,
-                              http.client.HTTPException, subprocess.TimeoutExpired))
+                              http.client.HTTPException, subprocess.TimeoutExpired,
+                              ssl.SSLEOFError, ssl.SSLZeroReturnError))
 
 
 class Client:
