@@ -131,5 +131,5 @@ class PowerCuts(GuestTest):
         for cut in self.cuts:
             self.assertTrue(is_allowed(cut[UNSYNCED], "off"), cut[UNSYNCED])
         # A node syncs an idle log even without fsync, and on a slow host the log is often idle.
-        if not any(cut[UNSYNCED].lost for cut in self.cuts):
-            self.skipTest("it lost no row, so this run could have missed a missing sync")
+        self.assertTrue(any(cut[UNSYNCED].lost for cut in self.cuts),
+                        "it lost no row, so this run cannot detect a missing sync")
