@@ -186,6 +186,9 @@ static enum err_code await(const struct shell_command *c, struct child *child, i
         if (killed == ERR_OK &&
             (late || child->has_overflowed || (c->stop != NULL && atomic_load(c->stop)))) {
             killed = late ? ERR_DEADLINE : ERR_CANCELLED;
+        }
+        /* The signal is repeated, because posix_spawn() may return before the group exists. */
+        if (killed != ERR_OK) {
             (void)kill(-child->pid, SIGKILL);
         }
         (void)read_output(child, child->output_fd < 0 ? 1 : POLL_MS);
