@@ -28,7 +28,14 @@ enable_testing()
 # The order does not matter to the linker; it is that of scripts/components.txt.
 set(components lib/base lib/io proto wal raft tsdb net/rpc formats/csv formats/parquet net/s3
     lib/locks query/sql ingest query/promql query/influxql node cli)
-if(TIDEMARK_TESTS)
+if(TIDEMARK_TESTS AND CMAKE_CROSSCOMPILING)
+    list(APPEND components lib/testkit)
+    set(TIDEMARK_NATIVE_PROGRAMS "${CMAKE_SOURCE_DIR}/build/dev/bin" CACHE PATH
+        "The programs for this machine, which form a cluster with the emulated ones")
+    tidemark_add_ctest(cluster.mixed_processors cluster 300 "${CMAKE_SOURCE_DIR}/cluster-tests/run"
+        "${CMAKE_SOURCE_DIR}/cluster-tests/replication/mixed_processors.py"
+        "${TIDEMARK_NATIVE_PROGRAMS}" "${TIDEMARK_TEST_PROGRAMS}")
+elseif(TIDEMARK_TESTS)
     list(APPEND components lib/testkit cluster-tests/sim bench cluster-tests scripts docker)
 else()
     # Only what packaging/ installs is built.

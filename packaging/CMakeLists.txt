@@ -46,7 +46,11 @@ install(FILES "${CMAKE_CURRENT_BINARY_DIR}/tidemark.service"
     "${CMAKE_CURRENT_BINARY_DIR}/tidemark-backup.service" tidemark-backup.timer
     DESTINATION lib/systemd/system)
 
-if(TIDEMARK_TESTS AND NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
+if(TIDEMARK_TESTS AND CMAKE_CROSSCOMPILING)
+    tidemark_add_ctest(check.arm64_package check 120
+        /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/test/test_arm64_package.py"
+        "${CMAKE_BINARY_DIR}" ${CMAKE_CROSSCOMPILING_EMULATOR})
+elseif(TIDEMARK_TESTS AND NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     tidemark_add_ctest(check.installed_files check 120
         /usr/bin/python3 -B "${CMAKE_CURRENT_SOURCE_DIR}/test/test_installed_files.py"
         "${CMAKE_BINARY_DIR}")

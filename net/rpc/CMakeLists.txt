@@ -3,8 +3,13 @@ tidemark_component(NAME rpc DEPS base io proto LIBS uv nghttp2 z ssl)
 
 # The same server, asked by a client that is not ours.
 tidemark_test_executable(grpcio_server PLAIN "${CMAKE_CURRENT_SOURCE_DIR}/test/grpcio_server.c" rpc)
+set(grpcio_server $<TARGET_FILE:grpcio_server>)
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+    set(grpcio_server "${TIDEMARK_TEST_PROGRAMS}/grpcio_server")
+endif()
 tidemark_add_ctest(unit.rpc.grpcio unit 120 /usr/bin/python3
-    "${CMAKE_CURRENT_SOURCE_DIR}/test/test_grpcio.py" $<TARGET_FILE:grpcio_server>)
+    "${CMAKE_CURRENT_SOURCE_DIR}/test/test_grpcio.py" "${grpcio_server}")
+add_dependencies(unit_tests grpcio_server)
 set_tests_properties(unit.rpc.grpcio PROPERTIES SKIP_RETURN_CODE 77)
 
 # Its own limit ends connections of clients that mean no harm (rpc/grpc_server_conn.c has another);

@@ -33,6 +33,24 @@ set(TIDEMARK_TEST_ENVIRONMENT
 
 add_custom_target(fuzz_targets COMMENT "All fuzz targets")
 add_custom_target(threaded_tests COMMENT "The programs of the tests labelled threaded")
+add_custom_target(unit_tests COMMENT "The programs of the tests labelled unit")
+
+# Where tests find programs. In a cross-build, these are scripts that start the emulator.
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+    set(TIDEMARK_TEST_PROGRAMS "${CMAKE_BINARY_DIR}/emulated")
+    list(APPEND TIDEMARK_TEST_ENVIRONMENT TEST_EMULATED=1)
+else()
+    set(TIDEMARK_TEST_PROGRAMS "${CMAKE_BINARY_DIR}/bin")
+endif()
+
+function(tidemark_emulator_script target)
+    if(CMAKE_CROSSCOMPILING_EMULATOR)
+        list(JOIN CMAKE_CROSSCOMPILING_EMULATOR "' '" emulator)
+        file(GENERATE OUTPUT "${TIDEMARK_TEST_PROGRAMS}/${target}"
+            CONTENT "#!/bin/sh\nexec '${emulator}' '$<TARGET_FILE:${target}>' \"$@\"\n"
+            FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
+    endif()
+endfunction()
 
 # (test, targets...): the gate runs this test under ThreadSanitizer, and builds only these for it.
 function(tidemark_threaded test)
@@ -121,17 +139,20 @@ function(tidemark_test_executable name kind sources)
         target_link_libraries(${name} PRIVATE tidemark_test_main)
     endif()
     tidemark_own_code(${name})
+    tidemark_emulator_script(${name})
     set_target_properties(${name} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/test"
         INTERPROCEDURAL_OPTIMIZATION OFF)
     # Optimising the tests' own code would double its compile time. They run mostly in the libraries.
-    target_compile_options(${name} PRIVATE $<$<CONFIG:Debug>:-O0>)
+    if(CMAKE_BUILD_TYPE STREQUAL "Debug" OR CMAKE_CROSSCOMPILING)
+        target_compile_options(${name} PRIVATE -O0)
+    endif()
     if(TIDEMARK_LTO)
         target_link_options(${name} PRIVATE -fno-lto)
     endif()
     target_compile_definitions(${name} PRIVATE
         "TEST_DATA_DIR=\"${CMAKE_CURRENT_SOURCE_DIR}/test\""
-        "TEST_PROGRAM_DIR=\"${CMAKE_BINARY_DIR}/bin\"")
+        "TEST_PROGRAM_DIR=\"${TIDEMARK_TEST_PROGRAMS}\"")
     foreach(component ${ARGN} testkit)
         target_link_libraries(${name} PRIVATE tidemark_${component})
     endforeach()
@@ -143,6 +164,9 @@ function(tidemark_add_ctest test label timeout)
     add_test(NAME ${test} COMMAND ${ARGN} WORKING_DIRECTORY "${CMAKE_BINARY_DIR}")
     set_tests_properties(${test} PROPERTIES LABELS ${label} TIMEOUT ${timeout}
         ENVIRONMENT "${TIDEMARK_TEST_ENVIRONMENT}")
+    if(label STREQUAL "unit" AND TARGET ${ARGV3})
+        add_dependencies(unit_tests ${ARGV3})
+    endif()
 endfunction()
 
 function(tidemark_fuzz_target source component)
@@ -169,6 +193,7 @@ function(tidemark_program)
     cmake_parse_arguments(PARSE_ARGV 0 program "" "NAME" "SOURCES;DEPS;LIBS")
     add_executable(${program_NAME} ${program_SOURCES})
     tidemark_own_code(${program_NAME})
+    tidemark_emulator_script(${program_NAME})
     set_target_properties(${program_NAME} PROPERTIES
         RUNTIME_OUTPUT_DIRECTORY "${CMAKE_BINARY_DIR}/bin")
     foreach(component ${program_DEPS})

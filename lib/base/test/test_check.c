@@ -2,7 +2,7 @@
 #include "base/check.h"
 
 #include <fcntl.h>
-#include <stddef.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "testkit/test.h"
@@ -55,6 +55,10 @@ static void fail_unheard(void *number)
 
 TEST(check, a_false_fact_stops_the_process_also_when_nobody_reads_why)
 {
+    if (getenv("TEST_EMULATED") != NULL) {
+        test_skip("QEMU blocks when it reports the signal on the full pipe");
+        return;
+    }
     int number = 8;
     EXPECT_DIES(fail_unheard, &number, "");
 }

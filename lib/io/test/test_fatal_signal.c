@@ -50,6 +50,10 @@ static void run_crash(struct crash *c)
         more = read(ends[0], c->output + size, sizeof c->output - 1 - size);
     }
     (void)close(ends[0]);
+    char *emulator_report = strstr(c->output, "qemu: uncaught");
+    if (emulator_report != NULL) {
+        *emulator_report = '\0';
+    }
     REQUIRE(waitpid(child, &c->status, 0) == child);
 }
 

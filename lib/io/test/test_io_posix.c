@@ -180,6 +180,10 @@ static int write_through_on_old_system(struct fixture *f, enum file_sync_kind ki
 
 TEST(io_posix, a_system_that_can_not_write_through_writes_and_syncs)
 {
+    if (getenv("TEST_EMULATED") != NULL) {
+        test_skip("QEMU has no seccomp filters");
+        return;
+    }
     struct fixture f = fixture_open();
     struct buf got = {0};
     EXPECT_INT(write_through_on_old_system(&f, FILE_SYNC_DATA, UINT32_MAX), ERR_OK);

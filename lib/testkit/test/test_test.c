@@ -38,7 +38,9 @@ static void run_self(const char *filter, struct run_result *result)
         dup2(pipe_fds[1], STDERR_FILENO);
         close(pipe_fds[0]);
         close(pipe_fds[1]);
-        execl("/proc/self/exe", "test_test", filter, (char *)NULL);
+        bool is_emulated = getenv("TEST_EMULATED") != NULL;
+        execl(is_emulated ? TEST_PROGRAM_DIR "/unit_testkit" : "/proc/self/exe", "test_test",
+              filter, (char *)NULL);
         _exit(99);
     }
     close(pipe_fds[1]);
