@@ -11,6 +11,7 @@ struct input {
     struct sort_key *keys;
     size_t count; /* rows in the current batch; 0: the run has ended */
     size_t position;
+    uint64_t code; /* of the current row's first key; only equal codes need a comparison */
 };
 
 struct run_merge {
@@ -26,6 +27,15 @@ struct run_merge {
     struct sql_vector *vectors;
 };
 
+static inline void set_code(const struct run_merge *m, struct input *in)
+{
+    if (in->count == 0) {
+        in->code = UINT64_MAX;
+    } else if (m->key_count > 0 && in->keys->code != SORT_BY_COMPARISON) {
+        in->code = sort_key_code(in->keys, in->position);
+    }
+}
+
 static void read_batch(const struct run_merge *m, struct input *in)
 {
     in->count = sql_spill_read(in->run, &in->vectors);
@@ -33,9 +43,10 @@ static void read_batch(const struct run_merge *m, struct input *in)
     for (size_t k = 0; in->count > 0 && k < m->key_count; k++) {
         in->keys[k].vector = in->vectors[k];
     }
+    set_code(m, in);
 }
 
-static bool wins(const struct run_merge *m, size_t a, size_t b)
+static bool wins_tie(const struct run_merge *m, size_t a, size_t b)
 {
     const struct input *x = &m->inputs[a];
     const struct input *y = &m->inputs[b];
@@ -45,6 +56,13 @@ static bool wins(const struct run_merge *m, size_t a, size_t b)
     int order = sort_keys_compare((struct sort_keys){x->keys, m->key_count}, x->position,
                                   (struct sort_keys){y->keys, m->key_count}, y->position);
     return order < 0 || (order == 0 && a < b);
+}
+
+static inline bool wins(const struct run_merge *m, size_t a, size_t b)
+{
+    uint64_t x = m->inputs[a].code;
+    uint64_t y = m->inputs[b].code;
+    return x != y ? x < y : wins_tie(m, a, b);
 }
 
 /* Builds the loser tree below 'node', and returns the winning input. */
@@ -66,11 +84,10 @@ static void replay(struct run_merge *m)
     size_t winner = m->losers[0];
     for (size_t node = (m->input_count + winner) / 2; node > 0; node /= 2) {
         size_t other = m->losers[node];
-        bool other_wins = wins(m, other, winner);
-        m->losers[node] = other_wins ? winner : other;
-        if (other_wins) {
-            winner = other;
-        }
+        /* Swap without a branch, which could not be predicted. */
+        size_t change = (other ^ winner) & (0 - (size_t)wins(m, other, winner));
+        m->losers[node] = other ^ change;
+        winner ^= change;
     }
     m->losers[0] = winner;
 }
@@ -121,6 +138,7 @@ size_t run_merge_read(struct run_merge *m, const struct sql_vector **vectors)
         }
         count++;
         if (++in->position < in->count) {
+            set_code(m, in);
             replay(m);
             in = &m->inputs[m->losers[0]];
         }
