@@ -4,6 +4,7 @@
 #include "sql/types/sql_loops.h"
 
 enum { NEAR_STEPS = 4, RUN_ROWS_MIN = 4 };
+enum { CACHED_ROWS_MAX = 32 * 1024 }; /* a larger index is prefetched */
 
 /* --- spans --- */
 
@@ -79,6 +80,14 @@ static void bisect_keys(const struct sql_range_index *x, const int64_t *codes,
         positions[i] = counts[i] > 0 ? x->firsts[key] : 0;
         count_bits |= counts[i];
     }
+    size_t prefetched = x->count > CACHED_ROWS_MAX ? b.count : 0;
+    for (size_t i = 0; i < prefetched; i++) {
+        /* For a key with few rows, this fetches all codes. */
+        const int64_t *first = codes + positions[i];
+        __builtin_prefetch(first);
+        __builtin_prefetch(first + (counts[i] / 2));
+        __builtin_prefetch(first + counts[i] - (counts[i] > 0 ? 1 : 0));
+    }
     for (; count_bits > 0; count_bits /= 2) {
         for (size_t i = 0; i < b.count; i++) {
             uint32_t half = counts[i] / 2;
@@ -87,6 +96,9 @@ static void bisect_keys(const struct sql_range_index *x, const int64_t *codes,
             positions[i] += (counts[i] - half) & (0 - (uint32_t)(codes[middle] <= b.codes[i]));
             counts[i] = half;
         }
+    }
+    for (size_t i = 0; i < prefetched; i++) {
+        __builtin_prefetch(x->rows + positions[i]);
     }
 }
 
