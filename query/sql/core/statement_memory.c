@@ -414,9 +414,9 @@ static void add_block(struct sql_arena *a, size_t room_min)
     size_t usual = a->block_size > 0 ? a->block_size : ARENA_BLOCK_SIZE_FIRST;
     size_t size = sizeof(struct sql_block) + room_min;
     size = usual > size ? usual : size;
-    bool is_large = size == MEM_LARGE_SIZE ||
-                    (size > (size_t)2 * MEM_LARGE_SIZE && a->size < ROUNDED_ARENA_SIZE_MAX &&
-                     takes_large_pages(a->context, size));
+    bool is_large =
+        size == MEM_LARGE_SIZE || (size > MEM_LARGE_SIZE && a->size < ROUNDED_ARENA_SIZE_MAX &&
+                                   takes_large_pages(a->context, size));
     size = is_large ? in_large_pages(size) : size;
     take_or_leave(a->context, size);
     struct sql_block *b = is_large ? take_large(a->context, size) : mem_alloc(size);

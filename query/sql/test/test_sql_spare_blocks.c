@@ -65,3 +65,18 @@ TEST(sql_spare_blocks, statements_reuse_blocks_until_they_need_half_of_their_mem
     sql_context_deinit(&c);
     sql_spare_blocks_close(node.spares);
 }
+
+TEST(sql_spare_blocks, an_arena_leaves_a_piece_of_just_over_a_large_page_for_reuse)
+{
+    const size_t size = MEM_LARGE_SIZE;
+    struct sql_memory_pool node = {.limit = 64 * size, .spares = sql_spare_blocks_open()};
+    const struct sql_settings settings = {.pool = &node};
+    struct sql_context c;
+    sql_context_init(&c, &settings, NULL);
+    struct sql_arena a = {.context = &c};
+    (void)sql_take(&a, size + 1);
+    sql_arena_deinit(&a);
+    EXPECT(has_block(node.spares, 2 * size));
+    sql_context_deinit(&c);
+    sql_spare_blocks_close(node.spares);
+}
