@@ -8,6 +8,8 @@
 #include "sql/core/sql_spare_blocks.h"
 
 enum { ALIGNMENT = 8, ARENA_BLOCK_SIZE_FIRST = 4 * 1024, MIDDLING_SIZE_MAX = 24 * LIMIT_MIB };
+/* Small pieces are mostly written at once, so an arena prefetches this far ahead. */
+enum { PREFETCHED_SIZE = 512 };
 /* Limits the memory wasted by rounding up blocks when an arena holds many large values. */
 enum { ROUNDED_ARENA_SIZE_MAX = 32 * LIMIT_MIB };
 
@@ -439,6 +441,7 @@ void *sql_take(struct sql_arena *a, size_t size)
     }
     void *piece = (uint8_t *)a->newest + (a->newest->size - a->room);
     a->room -= size;
+    __builtin_prefetch((const void *)((uintptr_t)piece + PREFETCHED_SIZE), 1);
     return piece;
 }
 

@@ -12,7 +12,7 @@
 
 enum {
     SPARSE_CAPACITY_MAX = 64 * 1024, /* a smaller table is kept emptier, for fewer collisions */
-    CACHED_CAPACITY_MAX = 64 * 1024, /* entries of a larger table are prefetched */
+    CACHED_CAPACITY_MAX = 64 * 1024, /* from this capacity on, entries are prefetched */
     PREFETCH_DISTANCE = 24,
     RUN_LENGTH_MIN = 16,      /* average length from which runs of equal keys are worth finding */
     SHORT_TEXT_SIZE_MAX = 64, /* texts up to this size are hashed and compared without a call */
@@ -242,7 +242,10 @@ static void find_candidates(struct lookup *l)
     const uint64_t *entries = l->table->entries;
     size_t mask = l->table->capacity - 1;
     size_t count = l->count;
-    size_t prefetched = mask >= CACHED_CAPACITY_MAX ? count : 0;
+    size_t prefetched = l->table->capacity >= CACHED_CAPACITY_MAX ? count : 0;
+    for (size_t i = 0; i < prefetched && i < PREFETCH_DISTANCE; i++) {
+        __builtin_prefetch(&entries[(l->hashes[i] >> 32) & mask]);
+    }
     for (size_t i = 0; i < count; i++) {
         if (i + PREFETCH_DISTANCE < prefetched) {
             __builtin_prefetch(&entries[(l->hashes[i + PREFETCH_DISTANCE] >> 32) & mask]);
@@ -308,6 +311,10 @@ static void compare_column(struct lookup *l, size_t k)
     size_t count = l->count;
     bool by_bits =
         sql_is_by_value(sql_type_storage(type)) && v.nulls == NULL && stored.nulls == NULL;
+    size_t prefetched = by_bits && count > PREFETCH_DISTANCE ? PREFETCH_DISTANCE : count;
+    for (size_t i = 0; i < prefetched; i++) {
+        __builtin_prefetch(&stored.values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0]);
+    }
     for (size_t i = 0; by_bits && i < count; i++) {
         uint32_t ahead = i + PREFETCH_DISTANCE < count ? l->numbers[i + PREFETCH_DISTANCE] : 0;
         __builtin_prefetch(&stored.values[ahead < COLLIDED ? ahead : 0]);
@@ -315,9 +322,6 @@ static void compare_column(struct lookup *l, size_t k)
         if (number < COLLIDED && stored.values[number].integer != v.values[l->rows[i]].integer) {
             l->numbers[i] = COLLIDED;
         }
-    }
-    for (size_t i = 0; !by_bits && i < count; i++) {
-        __builtin_prefetch(&stored.values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0]);
     }
     /* The last two pointers whose values compared equal, to avoid repeating that comparison. */
     union sql_value pair[2] = {{0}, {0}};

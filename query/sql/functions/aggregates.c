@@ -192,7 +192,11 @@ static void prefetch_long_numerics(struct sql_states states, const union sql_val
     }
     for (size_t i = 0; i < count; i++) {
         __builtin_prefetch(values[i].numeric);
-        __builtin_prefetch(((const struct sum *)sql_state_of(states, i))->numerics.earlier);
+        const void *sum = ((const struct sum *)sql_state_of(states, i))->numerics.earlier;
+        if (sum != NULL) {
+            __builtin_prefetch(sum);
+            __builtin_prefetch((const uint8_t *)sum + sizeof(sql_wide)); /* may be the next line */
+        }
     }
 }
 

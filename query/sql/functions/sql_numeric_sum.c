@@ -62,7 +62,8 @@ static inline bool try_add(struct sql_long_sum *s, const struct sql_numeric *num
 static struct sql_long_sum *long_sum_of(struct sql_call *call, struct sql_numeric_sum *s)
 {
     if (s->earlier == NULL) {
-        s->earlier = sql_new(call->arena, 1, sizeof *s->earlier);
+        s->earlier = sql_take(call->arena, sizeof *s->earlier);
+        *s->earlier = (struct sql_long_sum){0};
     }
     return s->earlier;
 }

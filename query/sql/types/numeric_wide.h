@@ -18,6 +18,13 @@ struct wide_number {
     bool negative;
 };
 
+/* Returns 0 past the last limb, without a branch. The number must have a limb. */
+static inline uint64_t wide_limb(const struct sql_long_numeric *x, uint32_t index)
+{
+    uint32_t mask = 0 - (uint32_t)(index < x->count);
+    return x->limbs[index & mask] & mask;
+}
+
 /* Returns false if the number is not finite or has too many digits. */
 __attribute__((always_inline)) static inline bool wide_unpack(const struct sql_numeric *number,
                                                               struct wide_number *out)
@@ -32,8 +39,10 @@ __attribute__((always_inline)) static inline bool wide_unpack(const struct sql_n
         return false;
     }
     unsigned_wide size = 0;
-    for (uint32_t i = x->count; i-- > 0;) {
-        size = (size * SQL_NUMERIC_BASE) + x->limbs[i];
+    if (x->count > 0) {
+        uint64_t low = x->limbs[0] + (wide_limb(x, 1) * SQL_NUMERIC_BASE);
+        uint64_t high = wide_limb(x, 2) + (wide_limb(x, 3) * SQL_NUMERIC_BASE);
+        size = ((unsigned_wide)high * SQL_NUMERIC_BASE * SQL_NUMERIC_BASE) + low;
     }
     *out = (struct wide_number){size, x->scale, x->negative};
     return true;
