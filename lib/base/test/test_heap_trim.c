@@ -3,7 +3,6 @@
 
 #include <pthread.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>
@@ -49,10 +48,6 @@ static unsigned count_resident(const struct worker *w)
 /* The second round shows that freed memory is kept again between two trims. */
 TEST(heap_trim, returns_the_memory_that_ended_threads_have_freed)
 {
-    if (getenv("TEST_EMULATED") != NULL) {
-        test_skip("under QEMU, these pages stay resident after madvise()");
-        return;
-    }
     mem_keep_freed();
     pthread_barrier_t all_run;
     EXPECT_INT(pthread_barrier_init(&all_run, NULL, THREADS), 0);
