@@ -2,6 +2,7 @@
 #include "node/service/process_stats.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -42,6 +43,10 @@ TEST(process_stats, limit_of_files_is_the_soft_one)
 
 TEST(process_stats, this_process_has_some_of_everything)
 {
+    if (getenv("TEST_EMULATED") != NULL) {
+        test_skip("QEMU's /proc/self/stat has no memory sizes");
+        return;
+    }
     struct process_stats f = process_stats_read(io_posix());
     EXPECT(f.resident_size > 0);
     EXPECT(f.virtual_size > f.resident_size);
