@@ -105,8 +105,20 @@ TEST(service_http, metrics_are_well_formed_and_true)
     EXPECT_DOUBLE(exposition_value(metrics, "tidemark_node_info{name=\"n1\"}"), 1);
     EXPECT_DOUBLE(exposition_value(metrics, "tidemark_http_requests_open"), 1);
     EXPECT(exposition_value(metrics, "tidemark_log_sync_seconds_count{log=\"local\"}") > 0);
-    EXPECT(exposition_value(metrics, "process_resident_memory_bytes") > 1000000);
     EXPECT(exposition_value(metrics, "tidemark_applied_index") > 0);
+    close_fixture(&f);
+}
+
+TEST(service_http, metrics_have_the_resident_size)
+{
+    if (getenv("TEST_EMULATED") != NULL) {
+        test_skip("QEMU's /proc/self/stat has no memory sizes");
+        return;
+    }
+    struct fixture f;
+    open_fixture(&f);
+    EXPECT_INT(ask(&f, "GET /metrics"), 200);
+    EXPECT(exposition_value(body(&f), "process_resident_memory_bytes") > 1000000);
     close_fixture(&f);
 }
 
