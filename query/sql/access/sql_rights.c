@@ -128,7 +128,9 @@ bool sql_need_scan(struct sql_context *c, const char *database, const char *tabl
 
 static bool is_denied(const void *need, struct bytes context)
 {
-    return !check(*(struct sql_context *const *)(const void *)context.data, need);
+    void *c = NULL;
+    memcpy((void *)&c, context.data, sizeof c);
+    return !check(c, need);
 }
 
 bool sql_rights_recheck(struct sql_context *c, const struct sql_context *earlier)

@@ -94,6 +94,7 @@ static bool is_membership(const struct sql_expr *e)
 static uint32_t *find_slot(const struct hashed_items *h, const struct sql_array *array,
                            union sql_value value)
 {
+    CHECK(h->slots != NULL);
     uint64_t hash = sql_hash(array->element, value) * UINT64_C(0x9e3779b97f4a7c15);
     size_t at = (hash >> 32) * h->slot_count >> 32;
     while (h->slots[at] != 0 &&
