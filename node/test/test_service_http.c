@@ -2,6 +2,7 @@
 /* What a node says over HTTP. */
 #include <math.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "io/io_posix.h"
 #include "node/test/live_service.h"
