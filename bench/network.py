@@ -105,8 +105,7 @@ def refill_rate(cluster: DistantCluster, node: int) -> float:
     begin = time.monotonic()
     lines = cluster.wait("its end", lambda: cluster.log_lines(node, since, " installed ") or None)
     seconds = time.monotonic() - begin
-    cluster.wait("three voters", lambda: cluster.healthy() and [
-        n["kind"] for n in cluster.status()["nodes"]] == ["voter"] * 3)
+    cluster.wait("three voters", cluster.all_vote)
     return int(lines[0].rpartition("bytes=")[2]) / 1e6 / seconds
 
 

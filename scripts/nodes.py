@@ -170,6 +170,13 @@ class Cluster:
     def healthy(self):
         return self.run("status", "--check", check=False).returncode == 0
 
+    def all_vote(self):
+        """Whether one status shows every node as a healthy voter. healthy() ignores the
+        replacement of a node until that replacement votes."""
+        status = self.status()
+        kinds = [node["kind"] for node in status.get("nodes", [])]
+        return kinds == ["voter"] * self.count and status["healthy"]
+
     def log_lines(self, i, since, pattern):
         with open(self.log(i), errors="replace") as log:
             log.seek(since)

@@ -138,8 +138,7 @@ class Archive(unittest.TestCase):
         cluster.stop(node, signal.SIGKILL)
         shutil.rmtree(cluster.data(node))
         cluster.start(node)
-        cluster.wait("three voters", lambda: cluster.healthy() and [
-            n["kind"] for n in cluster.status()["nodes"]] == ["voter"] * 3)
+        cluster.wait("three voters", cluster.all_vote)
 
     def start_first(self, cluster):
         """Starts the first node standalone, and leaves it to grow() to start the others."""

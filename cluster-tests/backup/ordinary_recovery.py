@@ -146,7 +146,7 @@ class Recovery(unittest.TestCase):
         nodes.stop(wiped, signal.SIGKILL)
         shutil.rmtree(nodes.data(wiped))
         nodes.start(wiped)
-        nodes.wait("a healthy cluster", nodes.healthy)
+        nodes.wait("three voters", nodes.all_vote)
         for node in (wiped, corrupt):
             self.check_goes_on(nodes, content, node)
             content = nodes.psql(CONTENT)

@@ -188,8 +188,7 @@ class Changes(unittest.TestCase):
         self.nodes.stop(wiped, signal.SIGKILL)
         shutil.rmtree(self.nodes.data(wiped))
         self.nodes.start(wiped)
-        self.nodes.wait("three voters", lambda: self.nodes.healthy() and [
-            n["kind"] for n in self.nodes.status()["nodes"]] == ["voter"] * 3)
+        self.nodes.wait("three voters", self.nodes.all_vote)
         self.assertEqual([json.loads(data) for _, _, data in self.sql(GET, "unread", node=wiped)],
                          polled)
         print(f"{len(follower.changes)} changes through {KILLS} failovers")

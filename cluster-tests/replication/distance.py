@@ -123,7 +123,7 @@ class Transfers(unittest.TestCase):
         NODES.links.shape(30, 5_000_000)
         NODES.start(node)
         NODES.wait("a snapshot", lambda: NODES.log_lines(node, 0, " installed ") or None)
-        NODES.wait("a healthy cluster", NODES.healthy)
+        NODES.wait("three voters", NODES.all_vote)
         digests = "SELECT md5(v) FROM noise ORDER BY 1"
         self.assertEqual(NODES.psql(digests, node), NODES.psql(digests, leader))
         self.assertEqual(NODES.log_lines(leader, since, "role=(follower|candidate)"), [])
