@@ -150,6 +150,10 @@ class Cluster:
                 return int(name[1:]) - 1
         return None
 
+    def await_leader(self) -> int:
+        # The list keeps wait() from taking node 0 for False.
+        return int(self.wait("a leader", lambda: None if (n := self.leader()) is None else [n])[0])
+
     def start_all(self):
         for i in range(self.count):
             self.start(i)
@@ -159,7 +163,7 @@ class Cluster:
         end = time.monotonic() + seconds
         while time.monotonic() < end:
             value = condition()
-            if value not in (None, False):
+            if value:
                 return value
             for i, process in enumerate(self.processes):
                 if process is not None and process.poll() is not None:
@@ -170,12 +174,12 @@ class Cluster:
     def healthy(self):
         return self.run("status", "--check", check=False).returncode == 0
 
-    def all_vote(self):
+    def all_vote(self) -> bool:
         """Whether one status shows every node as a healthy voter. healthy() ignores the
         replacement of a node until that replacement votes."""
         status = self.status()
         kinds = [node["kind"] for node in status.get("nodes", [])]
-        return kinds == ["voter"] * self.count and status["healthy"]
+        return kinds == ["voter"] * self.count and bool(status["healthy"])
 
     def log_lines(self, i, since, pattern):
         with open(self.log(i), errors="replace") as log:

@@ -68,10 +68,6 @@ class SqlCluster(Cluster):
         self.end()
         shutil.rmtree(self.folder)
 
-    def await_leader(self) -> int:
-        # The list keeps wait() from taking node 0 for False.
-        return int(self.wait("a leader", lambda: None if (n := self.leader()) is None else [n])[0])
-
     def followers(self) -> list[int]:
         leader = self.await_leader()
         return [i for i in range(self.voter_count) if i != leader]

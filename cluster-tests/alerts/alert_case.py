@@ -42,7 +42,7 @@ class AlertCase(unittest.TestCase):
                  parameters=[device, value])
 
     def wait(self, what, condition):
-        return self.nodes.wait(what, lambda: condition() or None)
+        return self.nodes.wait(what, condition)
 
     def message(self, name, status="firing", receiver=None, **labels):
         return self.wait(f"{name} {status} {labels}",

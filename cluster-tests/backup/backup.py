@@ -209,6 +209,9 @@ class Backup(unittest.TestCase):
             if cluster.leader() != 0:
                 cluster.run("node", "transfer", "n1")
             cluster.run("checkpoint")
+            written = cluster.nodes()["n1"]["checkpoint_index"]
+            cluster.wait("the checkpoint of n3", lambda: cluster.nodes().get("n3", {}).get(
+                "checkpoint_index", 0) >= written)
             flip(parts_in(cluster.data(0))[-1])
             done = cluster.run("--timeout=60s", "backup", self.folder)
             self.assertIn("checksum mismatch", done.stderr)

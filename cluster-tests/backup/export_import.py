@@ -210,7 +210,7 @@ class Follower(Case):
                              f"FROM generate_series({start}, {start + 19_999}) i")
         self.tidemark("export", "big", self.path("big"))
         self.tidemark("import", self.path("big"), "--database=copy", "--meta-only")
-        leader = self.nodes.leader()
+        leader = self.nodes.await_leader()
         self.assertNotEqual(leader, self.node)
         with subprocess.Popen(self.command("import", self.path("big"), "--database=copy",
                                            "--data-only"), stdout=subprocess.PIPE) as importing:
@@ -251,7 +251,7 @@ class Failover(unittest.TestCase):
     @unittest.skipUnless(FULL, "needs TIDEMARK_ROUNDS=full")
     def test_an_ordinary_table_gets_each_row_once_across_a_failover(self):
         nodes, node, holder, importing = self.start_import(3)
-        leader = nodes.leader()
+        leader = nodes.await_leader()
         holder.rollback()
         nodes.wait("the import's locks", lambda: nodes.psql(self.WAITING, node) == "0")
         nodes.stop(leader, signal.SIGKILL)

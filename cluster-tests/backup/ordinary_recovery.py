@@ -136,6 +136,7 @@ class Recovery(unittest.TestCase):
             add(nodes, name, wiped)
             nodes.run("checkpoint")
         content = nodes.psql(CONTENT)
+        nodes.psql("CHECKPOINT", corrupt)
         nodes.stop(corrupt, signal.SIGTERM)
         parts = list(pathlib.Path(nodes.data(corrupt), "tsdb").glob("part-*"))
         self.assertTrue(parts)

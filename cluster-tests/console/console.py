@@ -534,7 +534,7 @@ class Secured(Journey, Console):
             f"return {CHART.replace('#chart', '#rate-chart')}.data.datasets[0].data"
             ".some(point => point.y > 0)"))
         shoot("cluster")
-        leader = self.nodes.leader()
+        leader = self.nodes.await_leader()
         if leader == self.node:  # an election has happened meanwhile
             self.nodes.run("node", "transfer", f"n{(leader + 1) % 3 + 1}")
             leader = (leader + 1) % 3

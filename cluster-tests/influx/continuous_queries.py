@@ -59,7 +59,7 @@ class Case(unittest.TestCase):
         return [dict(zip(body["columns"], row)) for row in body["rows"]]
 
     def wait(self, what, condition):
-        return self.nodes.wait(what, lambda: condition() or None)
+        return self.nodes.wait(what, condition)
 
     def await_trouble(self, part):
         self.wait(part, lambda: part in self.text("SHOW CONTINUOUS QUERIES"))

@@ -168,7 +168,7 @@ class Role(WithReplica):
 
         c.start(REPLICA)
         c.run("node", "promote", NAME)
-        self.assertEqual(self.members(), [*self.VOTERS, (NAME, "voter", False)])
+        c.wait("four voters", lambda: self.members() == [*self.VOTERS, (NAME, "voter", False)])
 
 
 class Faults(WithReplica):

@@ -55,7 +55,7 @@ class Nodes(unittest.TestCase):
     def start(cls, count):
         cls.nodes = cls.enterClassContext(SqlCluster(PROGRAMS, count))
         cls.follower = cls.nodes.followers()[0] if count > 1 else 0
-        cls.leader = cls.nodes.leader()
+        cls.leader = cls.nodes.await_leader()
         with cls.connect(None, cls.leader, "defaultdb") as connection:
             connection.execute("CREATE DATABASE plant; CREATE DATABASE other")
             connection.execute(f"CREATE TABLE plant.t {TABLE}; CREATE TABLE other.t {TABLE}")

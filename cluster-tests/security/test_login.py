@@ -116,7 +116,7 @@ class Rights(unittest.TestCase):
         cls.thanos = thanos_client.listen(c, "plant", "shard=a")
         c.start_with_admin()
         c.run(*CALM)
-        cls.leader = c.leader()
+        cls.leader = c.await_leader()
         cls.follower = (cls.leader + 1) % 3
         cls.nodes = [cls.enterClassContext(Grpc(c, node)) for node in range(3)]
         g = cls.nodes[cls.leader]
@@ -299,7 +299,7 @@ class Lifecycle(unittest.TestCase):
         c = self.enterContext(Nodes())
         c.start_with_admin()
         self.assertIn("passwords do not protect it", c.run("status").stderr)
-        node = (c.leader() + 1) % 3
+        node = (c.await_leader() + 1) % 3
         c.wait_for_log(node, "peer-port-open")
         c.stop(node, signal.SIGTERM)
         c.flags = [f"--admin-password-file={c.file('new', 'found')}", "--reset-admin-password",
@@ -347,7 +347,7 @@ class CutOff(unittest.TestCase):
         c.create_user("admin")
         c.log_in("admin")
         c.settle()
-        node = c.leader()
+        node = c.await_leader()
         for other in {0, 1, 2} - {node}:
             c.stop(other, signal.SIGKILL)
         cut = time.monotonic()

@@ -246,7 +246,7 @@ class Space(Base):
         # The remaining times are irregular, and take more space each.
         self.assertAlmostEqual(self.size(follower) / before, 0.53, delta=0.05)
         self.assertIn(f"removed {deleted} rows", " ".join(notices))
-        self.assertGreater(self.size(reading), before)
+        self.nodes.wait("the new part beside the old ones", lambda: self.size(reading) > before)
         self.assertEqual(reader.execute("SELECT count(*), max(a) FROM t").fetchone(), rows)
         reader.execute("COMMIT")
         connection.execute("CHECKPOINT")
