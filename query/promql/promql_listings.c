@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "promql/promql_endpoints.h"
+#include "sql/executor/sort/sort_keys.h"
 #include "sql/functions/text/sql_chars.h"
 #include "tsdb/metrics/series_probe.h"
 
@@ -146,23 +147,35 @@ struct sql_list promql_read_selectors(struct promql_exchange *x, bool is_require
     return selectors;
 }
 
-static int compare_texts(const void *a, const void *b)
+/* Sorts the entries of a map by the bytes of their keys. No lookup works afterwards. */
+static void sort_texts(struct promql_map *m)
 {
-    return bytes_compare((*(const struct promql_entry *const *)a)->key,
-                         (*(const struct promql_entry *const *)b)->key);
+    struct sql_list sorted = m->entries;
+    if (sorted.count < 2) {
+        return;
+    }
+    struct sql_arena scratch = {.context = m->arena->context};
+    union sql_value *texts = sql_take(&scratch, sorted.count * sizeof *texts);
+    struct promql_entry **entries = sql_take(&scratch, sorted.count * sizeof(void *));
+    const struct sort_rows r = {sql_take(&scratch, sorted.count * sizeof *r.rows), sorted.count,
+                                sql_take(&scratch, (size_t)sorted.count * SORT_SPACE_SIZE)};
+    for (uint32_t i = 0; i < sorted.count; i++) {
+        entries[i] = sorted.items[i];
+        texts[i].text = &entries[i]->key;
+        r.rows[i] = i;
+    }
+    const struct sort_key key = {.vector.values = texts, .type = SQL_BYTEA, .code = SORT_BY_TEXT};
+    sort_keys_sort((struct sort_keys){&key, 1}, r);
+    for (uint32_t i = 0; i < sorted.count; i++) {
+        sorted.items[i] = entries[r.rows[i]];
+    }
+    sql_arena_deinit(&scratch);
 }
 
 static int compare_label_sets(const void *a, const void *b)
 {
     return promql_labels_compare((*(const struct promql_entry *const *)a)->key,
                                  (*(const struct promql_entry *const *)b)->key);
-}
-
-static void sort_entries(struct sql_list entries, int (*compare)(const void *a, const void *b))
-{
-    if (entries.count > 1) {
-        qsort((void *)entries.items, entries.count, sizeof(void *), compare);
-    }
 }
 
 struct sql_list promql_list(struct promql_exchange *x, const struct promql_listing *listing)
@@ -197,7 +210,12 @@ struct sql_list promql_list(struct promql_exchange *x, const struct promql_listi
     close_probes(&l);
     read_pending(&l);
     sql_arena_deinit(&l.scratch);
-    sort_entries(l.items.entries, listed == PROMQL_LABEL_SETS ? compare_label_sets : compare_texts);
+    if (listed != PROMQL_LABEL_SETS) {
+        sort_texts(&l.items);
+    } else if (l.items.entries.count > 1) {
+        qsort((void *)l.items.entries.items, l.items.entries.count, sizeof(void *),
+              compare_label_sets);
+    }
     return l.items.entries;
 }
 
@@ -338,7 +356,7 @@ void promql_serve_metadata(struct promql_exchange *x)
     if (t != NULL) {
         read_metadata(&metrics, t, wanted);
     }
-    sort_entries(metrics.entries, compare_texts);
+    sort_texts(&metrics);
     promql_truncate(x, &metrics.entries, limit);
     json_begin_object(&x->json);
     for (uint32_t i = 0; i < metrics.entries.count; i++) {

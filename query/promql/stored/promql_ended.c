@@ -7,7 +7,7 @@
 #include "tsdb/metrics/ended_labels.h"
 #include "tsdb/query/series_search.h"
 
-enum { WORD_BITS = 64 };
+enum { WORD_BITS = 64, SKIPPED_RECORDS_MAX = 16 };
 
 struct finder {
     struct promql_ended_search request;
@@ -177,6 +177,16 @@ struct walk {
     uint32_t record; /* the next one of the value */
 };
 
+/* Skips some records of a value that the matchers exclude, which costs less than to look the value
+ * up among the listed ones. Returns the next record, or 0. */
+static uint32_t skip_excluded(const struct marking *m, uint32_t record)
+{
+    for (int i = 0; i < SKIPPED_RECORDS_MAX && record > 0 && !is_allowed(m->allowed, record); i++) {
+        record = m->index->before[record];
+    }
+    return record;
+}
+
 /* Examines records of each value, in rounds, until the caller has listed it. */
 static void find_items(struct finder *f, const uint64_t *allowed)
 {
@@ -184,8 +194,9 @@ static void find_items(struct finder *f, const uint64_t *allowed)
     struct walk *walks = sql_take(&f->arena, m.index->values.count * sizeof *walks);
     size_t count = 0;
     for (const struct ended_value *v = m.index->first; v != NULL; v = v->next) {
-        if (is_in_period(f, v) && !settles_unread(f, v, allowed)) {
-            walks[count++] = (struct walk){v->text, v->last};
+        uint32_t record = is_in_period(f, v) ? skip_excluded(&m, v->last) : 0;
+        if (record > 0 && !settles_unread(f, v, allowed)) {
+            walks[count++] = (struct walk){v->text, record};
         }
     }
     for (size_t tried = 1; tried == 1 || count > 0; tried *= PROMQL_ROUND_GROWTH) {
