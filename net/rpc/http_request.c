@@ -287,8 +287,8 @@ void http_request_follow_delivery(struct http_request *r, const struct http_deli
     r->delivery_context = context;
 }
 
-void http_request_answer(struct http_request *r, enum http_status status, const char *type,
-                         struct bytes body)
+static void respond(struct http_request *r, enum http_status status, const char *type,
+                    struct bytes body, struct buf *owner)
 {
     CHECK(r->open);
     CHECK(type != NULL || body.size == 0);
@@ -305,16 +305,30 @@ void http_request_answer(struct http_request *r, enum http_status status, const 
             .type = type,
             .headers = buf_bytes(&r->headers),
             .body = body,
+            .owner = r->stream == NULL ? owner : NULL,
             .without_body = strcmp(r->head.method, "HEAD") == 0,
         };
         http_conn_answer(r->conn, &answer);
         if (r->delivery_ops != NULL) {
             CHECK(r->conn->delivery == NULL);
             r->conn->delivery_ops = r->delivery_ops;
-            r->conn->delivery = r->delivery_ops->begin(r->delivery_context, r, r->conn->out.size);
+            r->conn->delivery = r->delivery_ops->begin(r->delivery_context, r,
+                                                       r->conn->out.size + r->conn->out_next.size);
         }
     }
     http_request_free(r);
+}
+
+void http_request_answer(struct http_request *r, enum http_status status, const char *type,
+                         struct bytes body)
+{
+    respond(r, status, type, body, NULL);
+}
+
+void http_request_answer_buffer(struct http_request *r, enum http_status status, const char *type,
+                                struct buf *body)
+{
+    respond(r, status, type, buf_bytes(body), body);
 }
 
 void http_error_put(struct buf *out, enum http_status status, const char *text)

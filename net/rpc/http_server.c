@@ -182,7 +182,7 @@ void http_server_stats(const struct http_server *s, struct http_server_stats *ou
         bool is_on_its_way = c->state == HTTP_CONN_ANSWER || c->state == HTTP_CONN_LINGER;
         /* Streams are not counted, because they may have stalled. */
         out->answers_open += is_on_its_way && !c->streams ? 1 : 0;
-        out->output_size += c->out.size;
+        out->output_size += c->out.size + c->out_next.size;
     }
 }
 

@@ -171,6 +171,10 @@ void http_request_put_advice(struct http_request *r, enum http_status status);
  * such as "text/plain", or NULL for an empty body. 'body' is borrowed for the call. */
 void http_request_answer(struct http_request *r, enum http_status status, const char *type,
                          struct bytes body);
+/* Like http_request_answer(), but takes a large body's memory instead of copying it on the event
+ * loop. The caller still deinitializes 'body'. */
+void http_request_answer_buffer(struct http_request *r, enum http_status status, const char *type,
+                                struct buf *body);
 /* Like http_request_answer(), with the body
  * {"error":"<text>","code":"invalid","message":"<text>"}. */
 void http_request_refuse(struct http_request *r, enum http_status status, const char *text);

@@ -142,7 +142,11 @@ void http_conn_answer(struct http_conn *c, const struct http_answer *a)
     if (!c->streams) {
         put_head(c, a);
     }
-    if (!a->without_body) {
+    if (!a->without_body && a->owner != NULL && a->body.size > KEEP_CAPACITY_MAX) {
+        CHECK(c->out_next.size == 0);
+        c->out_next = *a->owner;
+        *a->owner = (struct buf){0};
+    } else if (!a->without_body) {
         buf_put_bytes(&c->out, a->body);
     }
     set_state(c, HTTP_CONN_ANSWER, c->server->options.transfer_ms);
@@ -557,6 +561,12 @@ static void on_fill(struct net_conn *net, struct buf *out)
         }
         buf_reset(&c->out);
         c->out_taken = 0;
+        if (c->out_next.size > 0) {
+            buf_deinit(&c->out);
+            c->out = c->out_next;
+            c->out_next = (struct buf){0};
+            continue;
+        }
         end_delivery(c);
         if (c->out.capacity > KEEP_CAPACITY_MAX) {
             buf_deinit(&c->out);
@@ -608,6 +618,7 @@ void http_conn_end(struct http_conn *c)
     (void)hold_head(c, 0);
     byte_queue_deinit(&c->in);
     buf_deinit(&c->out);
+    buf_deinit(&c->out_next);
     if (c->request != NULL) {
         http_request_lose(c->request);
         c->request = NULL;

@@ -73,6 +73,7 @@ struct http_conn {
     bool input_ended; /* the client has half-closed the connection */
     bool streams;     /* a streamed response has begun, with no Content-Length */
     struct buf out;
+    struct buf out_next;  /* a large response body, which follows 'out' */
     size_t out_taken;     /* bytes of 'out' already passed to the socket */
     uint64_t due_ms;      /* when the current state times out; UINT64_MAX: never */
     uint64_t login;       /* login state, managed by the access guard */
@@ -105,6 +106,7 @@ struct http_answer {
     const char *type;     /* the content type; NULL: none */
     struct bytes headers; /* extra headers, each ending in CRLF */
     struct bytes body;
+    struct buf *owner; /* holds 'body', and the connection may empty it; NULL: 'body' is borrowed */
     bool without_body; /* for HEAD: send the body's length but not the body */
 };
 

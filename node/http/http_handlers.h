@@ -52,7 +52,7 @@ struct http_language_options {
     /* If NULL, the call's response is sent automatically. Otherwise this is called once instead,
      * perhaps before http_language_run() returns. The owner must then answer the HTTP request,
      * which may be cancelled and has no cancellation callback. */
-    void (*done)(void *owner, const struct sql_language_call *call);
+    void (*done)(void *owner, struct sql_language_call *call);
     void *owner;
 };
 
@@ -60,7 +60,7 @@ struct http_language_options {
 void http_language_run(struct service *s, struct http_request *r,
                        const struct http_language_options *options);
 /* Sends the response of a call. */
-void http_language_answer(struct http_request *r, const struct sql_language_call *call);
+void http_language_answer(struct http_request *r, struct sql_language_call *call);
 
 /* Returns why the request may not be queued, if there is a reason: queries are off, the queue is
  * full, or the client has disconnected. */

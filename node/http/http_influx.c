@@ -175,7 +175,7 @@ static void refuse_bucket(struct sql_language_call *call, const char *state, con
                   message);
 }
 
-static void answer_bucket(void *request, const struct sql_language_call *call)
+static void answer_bucket(void *request, struct sql_language_call *call)
 {
     if (call->failure.code == ERR_EXISTS) {
         http_request_refuse(request, HTTP_UNPROCESSABLE, call->failure.text);

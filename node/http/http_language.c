@@ -55,7 +55,7 @@ static void begin_stream(void *query)
     put_headers(q->http, &q->call);
 }
 
-void http_language_answer(struct http_request *r, const struct sql_language_call *call)
+void http_language_answer(struct http_request *r, struct sql_language_call *call)
 {
     if (call->failure.code != ERR_OK) {
         http_request_refuse(r, http_status_of_err(call->failure.code), call->failure.text);
@@ -68,7 +68,7 @@ void http_language_answer(struct http_request *r, const struct sql_language_call
     put_headers(r, call);
     http_request_put_advice(r, status);
     bool has_type = call->body.size > 0 || call->send != NULL; /* a stream may be empty */
-    http_request_answer(r, status, has_type ? call->content_type : NULL, buf_bytes(&call->body));
+    http_request_answer_buffer(r, status, has_type ? call->content_type : NULL, &call->body);
 }
 
 static void finish(void *query)

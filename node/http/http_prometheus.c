@@ -31,7 +31,7 @@ static const struct sql_language *language_of(const char *endpoint)
                                                                              : &promql_language;
 }
 
-static void finish(void *query, const struct sql_language_call *call)
+static void finish(void *query, struct sql_language_call *call)
 {
     struct query *q = query;
     http_language_answer(q->http, call);

@@ -605,6 +605,25 @@ TEST(http_server, a_client_that_sends_no_more_gets_all_answers)
     http_fixture_close(f);
 }
 
+TEST(http_server, a_large_buffer_is_taken_and_sent_before_the_next_answer)
+{
+    struct http_fixture *f = http_fixture_with((struct http_server_options){0});
+    struct buf large = {0};
+    memset(buf_extend(&large, 999997), '.', 999997);
+    buf_printf(&large, "end");
+    send_text(f, "POST /later HTTP/1.1\r\n" HOST "\r\nGET /echo?x=2 HTTP/1.1\r\n" HOST "\r\n");
+    WAIT_FOR(&f->loop, f->held_count == 1);
+    http_request_answer_buffer(f->held[0], HTTP_OK, "text/plain", &large);
+    EXPECT_UINT(large.capacity, 0);
+    EXPECT(http_fixture_stats(f).output_size > 1000000);
+    WAIT_FOR(&f->loop, strstr(got(f), "x=2") != NULL);
+    EXPECT_CONTAINS(got(f), "Content-Length: 1000000\r\n\r\n...");
+    EXPECT_CONTAINS(got(f), "...endHTTP/1.1 200 OK");
+    EXPECT_UINT(http_fixture_stats(f).output_size, 0);
+    buf_deinit(&large);
+    http_fixture_close(f);
+}
+
 /* The server has done its part of the last answer, the network has not. */
 TEST(http_server, an_answer_on_its_way_arrives_when_the_client_sends_no_more)
 {
