@@ -138,9 +138,14 @@ class Promql(unittest.TestCase):
                    [((START + 60 * k) * 1000, draw.choice([STALE, 1.5e308, *[draw.random()] * 9])
                      if i % 3 else draw.random()) for k in range(draw.randrange(20), 40)])
             for i in range(40)))
+        # Only a selector is divided, also with a function or numbers, or under an aggregation.
+        for operand in "-m", "rate(m[4m])", "(0.5 * m > 0.1)":
+            divided, alone = (self.ask("query_range", query=operand + more, start=START, step=200,
+                                       end=START + HOUR) for more in ("", " * scalar(vector(1))"))
+            self.assertEqual(divided, alone)
+            self.assertGreater(len(divided["data"]["result"]), 30)
         for name in "sum", "avg", "min", "max", "count", "group", "stddev", "stdvar":
             for operand in "m", "rate(m[4m])", "(0.5 * m > 0.1)":
-                # Only an aggregation of a selector is divided, also with a function or numbers.
                 divided, alone = (
                     self.ask("query_range", query=f"{name} by (pod) ({operand}{more})", start=START,
                              end=START + HOUR, step=200) for more in ("", " * scalar(vector(1))"))

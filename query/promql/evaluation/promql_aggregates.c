@@ -23,7 +23,8 @@ static struct bytes group_of(struct promql_task *t, struct bytes labels)
 
 /* --- sum, avg, min, max, count, group, stddev and stdvar --- */
 
-struct promql_accumulator *promql_group_at(struct promql_task *t, struct promql_map *groups,
+/* Returns the accumulators of a group for 'steps'. A group is a struct promql_strip of them. */
+static struct promql_accumulator *group_at(struct promql_task *t, struct promql_map *groups,
                                            struct bytes labels, struct promql_steps steps)
 {
     struct promql_entry *group = promql_map_put(groups, labels);
@@ -39,7 +40,7 @@ static void fold_series(void *grouping, const struct promql_series *s)
     struct grouping *g = grouping;
     struct promql_task *t = g->task;
     struct promql_steps steps = promql_steps_of(s, t->grid);
-    struct promql_accumulator *each = promql_group_at(t, g->groups, group_of(t, s->labels), steps);
+    struct promql_accumulator *each = group_at(t, g->groups, group_of(t, s->labels), steps);
     if (s->histograms == NULL) {
         promql_accumulate_floats((enum promql_statistic)t->node->function->variant, each, s);
         return;
@@ -52,15 +53,27 @@ static void fold_series(void *grouping, const struct promql_series *s)
     }
 }
 
-void promql_fold(struct promql_task *t, struct promql_map *groups)
+static void fold_input(struct promql_task *t, struct promql_map *groups)
 {
     promql_each(t, input_of(t), (struct promql_sink){fold_series, &(struct grouping){t, groups}});
+}
+
+static void merge_groups(struct promql_task *t, struct promql_map *groups,
+                         const struct promql_map *later)
+{
+    for (uint32_t i = 0; i < later->entries.count; i++) {
+        const struct promql_entry *from = promql_map_at(later, i);
+        const struct promql_strip *more = from->value;
+        promql_merge_floats(t, group_at(t, groups, from->key, more->steps), more->items,
+                            more->steps.count);
+    }
 }
 
 void promql_run_aggregate(struct promql_task *t)
 {
     struct promql_map groups = {.arena = t->arena};
-    promql_fold_in_slices(t, &groups);
+    promql_fold_in_slices(t, &(struct promql_folding){input_of(t), fold_input, merge_groups},
+                          &groups);
     for (uint32_t i = 0; i < groups.entries.count; i++) {
         const struct promql_entry *group = promql_map_at(&groups, i);
         const struct promql_strip *strip = group->value;

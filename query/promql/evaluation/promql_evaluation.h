@@ -91,6 +91,19 @@ const double *promql_quantiles(struct promql_task *t, const struct promql_node *
 #define PROMQL_MIXED_SCHEMAS                                                                       \
     "vector contains a mix of histograms with exponential and custom buckets schemas"
 
+/* --- promql_slices.c: several cores --- */
+
+/* Work that folds the series of a node into a map in the task's arena. */
+struct promql_folding {
+    const struct promql_node *input;
+    void (*fold)(struct promql_task *t, struct promql_map *out);
+    /* Adds the map of later series. It may adopt that map's arena. */
+    void (*merge)(struct promql_task *t, struct promql_map *out, const struct promql_map *later);
+};
+
+void promql_fold_in_slices(struct promql_task *t, const struct promql_folding *folding,
+                           struct promql_map *out);
+
 /* --- promql_windows.c: selectors and subqueries --- */
 
 /* The samples of one series in the range that ends at one evaluation time. A window is never
@@ -112,6 +125,13 @@ static inline int64_t promql_end_at(const struct promql_task *t, const struct pr
                                     size_t step)
 {
     return (n->has_at ? n->at_ms : t->grid.times[step]) - n->offset_ms;
+}
+
+/* Extends a period to the buckets of history that can overlap it. */
+static inline struct promql_period promql_widen(struct promql_period p,
+                                                const struct promql_views *views)
+{
+    return (struct promql_period){p.from_ms - views->width_ms, p.to_ms + views->width_ms};
 }
 
 /* The times of the samples that a selector or subquery needs on the task's grid. */
@@ -277,12 +297,6 @@ void promql_run_label_join(struct promql_task *t);         /* promql_relabeling.
 void promql_run_absent(struct promql_task *t);             /* promql_relabeling.c */
 void promql_run_histogram_estimate(struct promql_task *t); /* promql_distributions.c */
 
-/* Adds the input of an aggregation to its groups, each a struct promql_strip of accumulators. */
-void promql_fold(struct promql_task *t, struct promql_map *groups);
-/* Returns the accumulators of a group for 'steps'. */
-struct promql_accumulator *promql_group_at(struct promql_task *t, struct promql_map *groups,
-                                           struct bytes labels, struct promql_steps steps);
-void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups); /* promql_slices.c */
 /* Applies the binary operator of the task's node to two samples. It must not be a set operator. */
 struct promql_sample promql_apply(struct promql_task *t, struct promql_sample left,
                                   struct promql_sample right);

@@ -120,30 +120,35 @@ static bool may_repeat_labels(const struct promql_node *n)
 
 struct collection {
     struct promql_grid grid;
-    struct promql_map by_labels;
+    struct promql_map *by_labels;
 };
 
 static void merge_series(void *collection, const struct promql_series *s)
 {
     struct collection *c = collection;
-    if (!promql_series_merge(&c->by_labels, s, c->grid)) {
-        promql_fail(c->by_labels.arena->context, SQLSTATE_CARDINALITY_VIOLATION,
+    if (!promql_series_merge(c->by_labels, s, c->grid)) {
+        promql_fail(c->by_labels->arena->context, SQLSTATE_CARDINALITY_VIOLATION,
                     "vector cannot contain metrics with the same labelset");
     }
+}
+
+static struct sql_list list_series(const struct promql_map *by_labels)
+{
+    struct sql_list list = {0};
+    for (uint32_t i = 0; i < by_labels->entries.count; i++) {
+        struct promql_series *s = promql_map_at(by_labels, i)->value;
+        *s = promql_series_trim(s);
+        sql_list_add(by_labels->arena, &list, s);
+    }
+    return list;
 }
 
 static struct sql_list collect_in(struct sql_arena *a, const struct promql_task *t,
                                   const struct promql_node *n)
 {
-    struct collection c = {t->grid, {.arena = a}};
-    run_node(t, n, (struct promql_sink){merge_series, &c});
-    struct sql_list list = {0};
-    for (uint32_t i = 0; i < c.by_labels.entries.count; i++) {
-        struct promql_series *s = promql_map_at(&c.by_labels, i)->value;
-        *s = promql_series_trim(s);
-        sql_list_add(a, &list, s);
-    }
-    return list;
+    struct promql_map by_labels = {.arena = a};
+    run_node(t, n, (struct promql_sink){merge_series, &(struct collection){t->grid, &by_labels}});
+    return list_series(&by_labels);
 }
 
 struct sql_list promql_collect(struct promql_task *t, const struct promql_node *n)
@@ -214,11 +219,32 @@ static void keep_range(void *ranges, const struct promql_series *s)
     sql_list_add(r->arena, &r->list, promql_series_copy(r->arena, s));
 }
 
+static void collect_root(struct promql_task *t, struct promql_map *by_labels)
+{
+    run_node(t, t->node,
+             (struct promql_sink){merge_series, &(struct collection){t->grid, by_labels}});
+}
+
+static void adopt_series(struct promql_task *t, struct promql_map *by_labels,
+                         const struct promql_map *later)
+{
+    sql_arena_adopt(by_labels->arena, later->arena);
+    for (uint32_t i = 0; i < later->entries.count; i++) {
+        struct promql_series *s = promql_map_at(later, i)->value;
+        struct promql_entry *entry = promql_map_put(by_labels, s->labels);
+        if (entry->value == NULL) {
+            entry->value = s;
+        } else {
+            merge_series(&(struct collection){t->grid, by_labels}, s);
+        }
+    }
+}
+
 struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_request *request,
                                      const struct promql_node *root)
 {
     struct promql_evaluator e = {.request = request, .notes = {{.arena = a}, {.arena = a}}};
-    struct promql_task top = {.evaluator = &e, .arena = a};
+    struct promql_task top = {.evaluator = &e, .node = root, .arena = a};
     top.grid = promql_grid_make(a, request->start_ms, request->end_ms,
                                 request->step_ms > 0 ? request->step_ms : 1);
     struct promql_result result = {.type = root->type, .text = root->text};
@@ -227,7 +253,10 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
         run_node(&top, root, (struct promql_sink){keep_range, &ranges});
         result.series = ranges.list;
     } else if (root->type != PROMQL_STRING) {
-        result.series = promql_collect(&top, root);
+        struct promql_map by_labels = {.arena = a};
+        promql_fold_in_slices(&top, &(struct promql_folding){root, collect_root, adopt_series},
+                              &by_labels);
+        result.series = list_series(&by_labels);
     }
     if (request->step_ms > 0) {
         result.type = PROMQL_MATRIX;

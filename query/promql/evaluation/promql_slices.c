@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Divides the series under an aggregation among the cores.
+/* Divides the series of a query, or those under an aggregation, among the cores.
  *
  * Each slice has its own context, with a part of the memory that is left, and folds consecutive
  * series. The slices are then merged in order. If one runs out of memory, all are dropped, and the
@@ -20,11 +20,12 @@ struct slice {
     struct sql_arena scratch;
     struct promql_evaluator evaluator;
     struct promql_task task;
-    struct promql_map groups;
+    struct promql_map folded;
 };
 
 struct division {
     const struct sql_settings *settings; /* the statement's settings */
+    const struct promql_folding *folding;
     struct slice *slices;
     size_t count;
     atomic_bool is_dropped;
@@ -95,7 +96,7 @@ static void init_slice(struct slice *s, struct division *d, const struct promql_
     s->context.view = c->view;
     s->arena.context = &s->context;
     s->scratch.context = &s->context;
-    s->groups.arena = &s->arena;
+    s->folded.arena = &s->arena;
     s->evaluator = (struct promql_evaluator){.request = t->evaluator->request,
                                              .notes = {{.arena = &s->arena}, {.arena = &s->arena}},
                                              .selected = t->evaluator->selected,
@@ -118,7 +119,7 @@ static void release_slices(void *division)
 static void fold_slice(void *slice)
 {
     struct slice *s = slice;
-    promql_fold(&s->task, &s->groups);
+    s->division->folding->fold(&s->task, &s->folded);
 }
 
 static void run_slice(void *division, size_t index)
@@ -131,14 +132,8 @@ static void run_slice(void *division, size_t index)
     }
 }
 
-static void merge_slice(struct promql_task *t, struct promql_map *groups, const struct slice *s)
+static void merge_notes(struct promql_task *t, const struct slice *s)
 {
-    for (uint32_t i = 0; i < s->groups.entries.count; i++) {
-        const struct promql_entry *from = promql_map_at(&s->groups, i);
-        const struct promql_strip *more = from->value;
-        promql_merge_floats(t, promql_group_at(t, groups, from->key, more->steps), more->items,
-                            more->steps.count);
-    }
     for (enum promql_level level = 0; level < PROMQL_LEVEL_COUNT; level++) {
         const struct promql_map *notes = &s->evaluator.notes[level];
         for (uint32_t i = 0; i < notes->entries.count; i++) {
@@ -150,11 +145,13 @@ static void merge_slice(struct promql_task *t, struct promql_map *groups, const 
 }
 
 /* False: the slices did not have enough memory. */
-static bool divide(struct promql_task *t, struct promql_map *groups, size_t count)
+static bool divide(struct promql_task *t, const struct promql_folding *folding,
+                   struct promql_map *out, size_t count)
 {
     struct sql_context *c = t->arena->context;
     struct sql_list all = t->evaluator->stored;
-    struct division d = {c->settings, sql_new(t->arena, count, sizeof *d.slices), .count = count};
+    struct division d = {c->settings, folding, sql_new(t->arena, count, sizeof *d.slices),
+                         .count = count};
     for (size_t i = 0; i < count; i++) {
         size_t first = all.count * i / count;
         size_t end = all.count * (i + 1) / count;
@@ -171,29 +168,34 @@ static bool divide(struct promql_task *t, struct promql_map *groups, size_t coun
         promql_leave(c);
     }
     for (size_t i = 0; i < count && d.failed == NULL; i++) {
-        merge_slice(t, groups, &d.slices[i]);
+        merge_notes(t, &d.slices[i]);
+        folding->merge(t, out, &d.slices[i].folded);
     }
     sql_undo_pop(&undo);
     release_slices(&d);
     return d.failed == NULL;
 }
 
-void promql_fold_in_slices(struct promql_task *t, struct promql_map *groups)
+void promql_fold_in_slices(struct promql_task *t, const struct promql_folding *folding,
+                           struct promql_map *out)
 {
     const struct sql_helpers *helpers = t->arena->context->settings->helpers;
-    const struct promql_node *selector = find_selector(promql_arg(t->node, 0));
+    const struct promql_node *selector = find_selector(folding->input);
     if (selector == NULL || helpers == NULL || helpers->core_count < 2) {
-        promql_fold(t, groups);
+        folding->fold(t, out);
         return;
     }
+    struct promql_evaluator *e = t->evaluator;
+    struct sql_arena arena = {.context = t->arena->context};
     struct promql_period period = promql_period_of(t, selector);
-    t->evaluator->stored = promql_select_with(t->arena, selector->matchers, period,
-                                              t->evaluator->request->external_labels);
-    t->evaluator->views = promql_find_views(t->arena, period);
-    t->evaluator->selected = selector;
-    size_t count = count_slices(t, t->evaluator->stored, period);
-    if (count < 2 || !divide(t, groups, count)) {
-        promql_fold(t, groups);
+    e->views = promql_find_views(&arena, period);
+    e->stored = promql_select_with(&arena, selector->matchers, promql_widen(period, &e->views),
+                                   e->request->external_labels);
+    e->selected = selector;
+    size_t count = count_slices(t, e->stored, period);
+    if (count < 2 || !divide(t, folding, out, count)) {
+        folding->fold(t, out);
     }
-    t->evaluator->selected = NULL;
+    e->selected = NULL;
+    sql_arena_deinit(&arena);
 }

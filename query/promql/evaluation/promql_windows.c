@@ -223,7 +223,7 @@ static struct promql_period begin_history(struct slider *s, struct promql_period
     for (uint32_t i = 0; i < views.warnings.count; i++) {
         promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);
     }
-    return (struct promql_period){period.from_ms - views.width_ms, period.to_ms + views.width_ms};
+    return promql_widen(period, &views);
 }
 
 static void read_samples(struct slider *s)
