@@ -43,7 +43,7 @@ void ended_section_encode(const struct tsdb *db, struct buf *out)
 
 /* Without 'parts', it only skips the entry. */
 static enum err_code load_file(const struct part_set *parts, struct cursor *in,
-                               struct ended_set *ended, struct err *e)
+                               struct ended_set *ended, struct buf *scratch, struct err *e)
 {
     uint64_t number = cursor_varint(in);
     struct ended_file f = {.stale_index = cursor_varint(in) - 1};
@@ -52,7 +52,7 @@ static enum err_code load_file(const struct part_set *parts, struct cursor *in,
     in->bad =
         in->bad || (ended->count > 0 && number <= ended->files[ended->count - 1].head->number);
     struct part *part = in->bad || parts == NULL ? NULL : ended_part(parts, number);
-    enum err_code code = part != NULL ? ended_file_read_head(part, &f.head, e) : ERR_OK;
+    enum err_code code = part != NULL ? ended_file_read_head(part, scratch, &f.head, e) : ERR_OK;
     if (f.head == NULL) {
         id_list_deinit(&f.dead);
         return code;
@@ -91,9 +91,11 @@ static enum err_code load_table(struct tsdb *db, struct cursor *in, const struct
     enum err_code code = ERR_OK;
     ended->weaken = db->weaken;
     series_set_put_ended(t->series, ended);
+    struct buf scratch = {0}; /* shared, because the page faults of a new one dominate a start */
     for (uint64_t left = cursor_varint(in); left > 0 && !in->bad && code == ERR_OK; left--) {
-        code = load_file(is_wanted ? v->parts : NULL, in, ended, e);
+        code = load_file(is_wanted ? v->parts : NULL, in, ended, &scratch, e);
     }
+    buf_deinit(&scratch);
     if (code == ERR_OK) {
         ended_set_summarize(ended);
         load_woken(db, in, t->series);

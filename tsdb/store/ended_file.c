@@ -215,13 +215,11 @@ static enum err_code read_item(struct part *file, uint64_t item, struct buf *out
                : read_copy(file, UINT64_C(1) << 32 | item, out, e);
 }
 
-enum err_code ended_file_read_head(struct part *file, struct ended_head **out, struct err *e)
+enum err_code ended_file_read_head(struct part *file, struct buf *scratch, struct ended_head **out,
+                                   struct err *e)
 {
-    struct buf encoded = {0};
-    enum err_code code = read_item(file, ITEM_HEAD, &encoded, e);
-    *out =
-        code == ERR_OK ? ended_head_open(part_info(file)->index_from, buf_bytes(&encoded)) : NULL;
-    buf_deinit(&encoded);
+    enum err_code code = read_item(file, ITEM_HEAD, scratch, e);
+    *out = code == ERR_OK ? ended_head_open(part_info(file)->index_from, buf_bytes(scratch)) : NULL;
     return code == ERR_OK && *out == NULL ? refuse(file, e) : code;
 }
 

@@ -50,8 +50,8 @@ MUST_CHECK enum err_code ended_file_write(struct io *io, const char *dir,
                                           const struct ended_image *image, struct part **out,
                                           struct err *e);
 /* These two fail with ERR_CORRUPT or ERR_IO if neither copy is readable. */
-MUST_CHECK enum err_code ended_file_read_head(struct part *file, struct ended_head **out,
-                                              struct err *e);
+MUST_CHECK enum err_code ended_file_read_head(struct part *file, struct buf *scratch,
+                                              struct ended_head **out, struct err *e);
 MUST_CHECK enum err_code ended_file_read_page(struct part *file, size_t page, struct buf *out,
                                               struct err *e);
 
