@@ -62,7 +62,10 @@ static void list_ordered(struct memory_source *s, const struct memory_series *se
         if (times[0] > r->until) {
             return;
         }
-        size_t first = lower_bound(times, rows, r->from);
+        if (times[rows - 1] < r->from) {
+            continue;
+        }
+        size_t first = times[0] >= r->from ? 0 : lower_bound(times, rows, r->from);
         size_t end = times[rows - 1] <= r->until ? rows : upper_bound(times, rows, r->until);
         if (first < end) {
             add_piece(s, &capacity, c, first, end);

@@ -612,7 +612,14 @@ struct memory_chunk *memory_series_first(const struct memory_series *s)
 
 struct memory_chunk *memory_chunk_next(const struct memory_chunk *c)
 {
-    return atomic_load_explicit(&c->next, memory_order_acquire);
+    /* The chunks of a series are scattered, so a walk would wait for memory several times in each. */
+    struct memory_chunk *next = atomic_load_explicit(&c->next, memory_order_acquire);
+    if (next != NULL) {
+        __builtin_prefetch(atomic_load_explicit(&next->next, memory_order_relaxed));
+        __builtin_prefetch(memory_chunk_times(next));
+        __builtin_prefetch(memory_chunk_times(next) + next->capacity - 1);
+    }
+    return next;
 }
 
 size_t memory_chunk_rows(const struct memory_chunk *c, uint64_t index)
