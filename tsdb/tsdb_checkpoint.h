@@ -68,6 +68,8 @@ struct tsdb_compaction {
  * complete. Returns 0 if there is no merge, or a checkpoint has taken it over. The value changes
  * only when a checkpoint freezes or finishes. Any thread. */
 uint64_t tsdb_compaction_index(const struct tsdb *db);
+/* Whether a checkpoint without new rows would plan a merge. False after a start. Any thread. */
+bool tsdb_compaction_awaits_quiet(const struct tsdb *db);
 /* Abandons the merge without a log command, so only salvage may use it. Owner thread only, in state
  * LIVE, and not during a step. */
 void tsdb_compaction_abandon(struct tsdb *db);

@@ -256,6 +256,26 @@ class Space(Base):
                          (ROWS - deleted, True))
         print(f"{before} bytes before, {self.size(follower)} after")
 
+    def test_all_nodes_merge_the_parts_of_a_large_load_once_it_has_ended(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, 3))
+        connection = self.connect(self.nodes.followers()[0])
+        connection.execute("SET CLUSTER SETTING ts.wal.checkpoint_interval = '1h'")
+        connection.execute("CREATE TABLE t (ts TIMESTAMPTZ NOT NULL, a INT) "
+                           "TAGS (host INT NOT NULL) PRIMARY TAGS (host)")
+        for first in range(0, 2_000_000, 500_000):
+            connection.execute("INSERT INTO t SELECT i::bigint, 1, 1 "
+                               f"FROM generate_series({first}, {first + 499_999}) i")
+            connection.execute("CHECKPOINT")
+
+        def parts():
+            return [node["storage"]["parts"] for node in self.nodes.nodes().values()]
+
+        self.nodes.wait("four parts", lambda: parts() == [4] * 3)
+        connection.execute("SET CLUSTER SETTING ts.wal.checkpoint_interval = '1s'")
+        self.nodes.wait("one part", lambda: parts() == [1] * 3)
+        self.assertEqual(connection.execute("SELECT sum(a) FROM t").fetchone(), (2_000_000,))
+        self.nodes.run("--timeout=60s", "hash")
+
     def test_single_deletes_line_writes_the_log_and_autovacuum_on_a_standalone_node(self):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, 1))
 

@@ -203,6 +203,12 @@ void db_begin_merge(struct tsdb *db, const struct compaction_task *task,
                     ? NULL
                     : compaction_open(db->io, db->dir, task, parts, catalog, tombstones);
     atomic_store_explicit(&db->merge_index, task->index, memory_order_release);
+    atomic_store(&db->merge_awaits_quiet, task->awaits_quiet);
+}
+
+bool tsdb_compaction_awaits_quiet(const struct tsdb *db)
+{
+    return atomic_load(&db->merge_awaits_quiet);
 }
 
 uint64_t tsdb_compaction_index(const struct tsdb *db)

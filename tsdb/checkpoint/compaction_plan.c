@@ -12,6 +12,7 @@
 #include "tsdb/catalog/time_unit.h"
 
 enum { MERGE_GROWTH = 2, ALL = 1000 };
+enum { QUIET_PARTS_MIN = LIMIT_PARTS_PER_VGROUP / 2, QUIET_ROWS_MIN = 2000000 };
 
 void compaction_rules_init(struct compaction_rules *r, const struct catalog *catalog,
                            int64_t partition_ms)
@@ -179,24 +180,39 @@ size_t compaction_count_joinable(const struct merge_part *parts, size_t count)
     return count_joinable(parts, count, false);
 }
 
-/* Starts from the newest part, which is usually the smallest, and adds the next older part while
- * that is at most twice the total so far. When there are too many parts, all may be eligible, so it
- * stops once the output is large enough never to be merged again. */
-size_t compaction_count_newest(const struct merge_part *parts, size_t count)
+/* Starts from the two newest parts, which are usually the smallest, and adds the next older
+ * part while that is at most twice the total so far. It stops once the total is 'enough'. */
+static size_t count_similar(const struct merge_part *parts, size_t count, uint64_t enough)
 {
-    bool too_many = count > LIMIT_PARTS_APART;
-    uint64_t enough = too_many ? LIMIT_MERGE_SIZE_MAX : UINT64_MAX;
-    size_t joinable = count_joinable(parts, count, too_many);
-    if (joinable < LIMIT_PARTS_PER_VGROUP) {
-        return 0;
-    }
     uint64_t total = parts[0].size;
     size_t merged = 1;
-    while (merged < joinable && total < enough &&
+    while (merged < count && total < enough &&
            (merged < 2 || parts[merged].size <= MERGE_GROWTH * total)) {
         total += parts[merged++].size;
     }
     return merged;
+}
+
+/* When there are too many parts, all may be eligible, so it stops once the output is large enough
+ * never to be merged again. */
+size_t compaction_count_newest(const struct merge_part *parts, size_t count)
+{
+    bool too_many = count > LIMIT_PARTS_APART;
+    size_t joinable = count_joinable(parts, count, too_many);
+    return joinable < LIMIT_PARTS_PER_VGROUP
+               ? 0
+               : count_similar(parts, joinable, too_many ? LIMIT_MERGE_SIZE_MAX : UINT64_MAX);
+}
+
+size_t compaction_count_quiet(const struct merge_part *parts, size_t count)
+{
+    size_t joinable = count_joinable(parts, count, false);
+    size_t merged = joinable > 0 ? count_similar(parts, joinable, LIMIT_MERGE_SIZE_MAX) : 0;
+    uint64_t rows = 0;
+    for (size_t i = 0; i < merged; i++) {
+        rows += parts[i].row_count;
+    }
+    return merged >= QUIET_PARTS_MIN && rows >= QUIET_ROWS_MIN ? merged : 0;
 }
 
 size_t compaction_find_worn(const struct merge_part *parts, size_t count)

@@ -43,6 +43,7 @@ void compaction_rules_deinit(struct compaction_rules *r);
 /* The properties of a part that the compaction policy uses. */
 struct merge_part {
     uint64_t size;
+    uint64_t row_count;      /* only compaction_count_quiet() needs it */
     uint64_t size_gone;      /* estimated bytes of expired rows and of rows of dropped tables */
     int64_t partition_first; /* first time partition of the remaining rows */
     int64_t partition_last;
@@ -58,6 +59,9 @@ struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
 size_t compaction_count_joinable(const struct merge_part *parts, size_t count);
 /* Returns how many of the newest parts to merge now, or 0 for no merge. */
 size_t compaction_count_newest(const struct merge_part *parts, size_t count);
+/* The same for a quiet VGroup, which got no rows since the last checkpoint. Half as many parts
+ * suffice then if they have many rows, because the next ones may never come. */
+size_t compaction_count_quiet(const struct merge_part *parts, size_t count);
 /* Returns the position of the oldest "worn" part, which is worth rewriting because at least half of
  * it has expired or was dropped. Returns 'count' if there is none. */
 size_t compaction_find_worn(const struct merge_part *parts, size_t count);

@@ -4,7 +4,8 @@
  * A large backlog of new parts is merged first. Otherwise the order is: parts that a vacuum needs,
  * parts that hold up tombstones when many are pending, thawed parts, regular merges, half-expired
  * parts, and parts in the format of cluster version 1. From cluster version 5 on, a wasteful part
- * goes before a merge that reads fewer bytes than the part's rewrite frees. */
+ * goes before a merge that reads fewer bytes than the part's rewrite frees, and the parts of a
+ * quiet VGroup come last. */
 #include "tsdb/checkpoint/compaction_task.h"
 
 #include <stdlib.h>
@@ -163,6 +164,18 @@ static struct part_choice find_worn_behind(const struct merge_state *s,
     return (struct part_choice){0};
 }
 
+/* The caller frees the result. */
+static struct merge_part *look_at_newest(const struct compaction_rules *rules,
+                                         const struct part_list *l, size_t count)
+{
+    struct merge_part *parts = mem_array(count + 1, sizeof *parts);
+    for (size_t i = 0; i < count; i++) {
+        parts[i] = merge_look(rules, part_info(l->items[i])->size, part_extents(l->items[i]));
+        parts[i].row_count = part_info(l->items[i])->row_count;
+    }
+    return parts;
+}
+
 /* Chooses the VGroup with the most new parts to merge, or else a part of which half has expired or
  * was dropped. */
 static struct part_choice find_merge(const struct merge_state *s)
@@ -174,11 +187,7 @@ static struct part_choice find_merge(const struct merge_state *s)
                           settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         size_t count = count_usable(s, i);
-        struct merge_part *parts = mem_array(count + 1, sizeof *parts);
-        for (size_t j = 0; j < count; j++) {
-            const struct part *p = s->parts[i].items[j];
-            parts[j] = merge_look(&rules, part_info(p)->size, part_extents(p));
-        }
+        struct merge_part *parts = look_at_newest(&rules, &s->parts[i], count);
         size_t joined = compaction_count_newest(parts, count);
         if (joined > newest.count) {
             newest = (struct part_choice){.vgroup = i, .count = joined};
@@ -218,6 +227,32 @@ static struct part_choice find_wasteful(const struct merge_state *s, struct part
                 found = (struct part_choice){.vgroup = i, .first = j, .count = 1};
                 most = waste;
             }
+        }
+    }
+    compaction_rules_deinit(&rules);
+    return found;
+}
+
+/* Finds the parts that a load has left in a VGroup for which this checkpoint wrote none. Sets
+ * *is_awaited if only new rows prevent that. */
+static struct part_choice find_quiet(const struct merge_state *s, bool *is_awaited)
+{
+    struct part_choice found = {0};
+    if (catalog_cluster_version(s->catalog) < CLUSTER_VERSION_5) {
+        return found;
+    }
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, s->catalog,
+                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
+    for (unsigned i = 0; i < VGROUP_COUNT && found.count == 0; i++) {
+        size_t count = count_usable(s, i);
+        count = count < LIMIT_PARTS_PER_VGROUP ? count : LIMIT_PARTS_PER_VGROUP;
+        struct merge_part *parts = look_at_newest(&rules, &s->parts[i], count);
+        count = compaction_count_quiet(parts, count);
+        mem_free(parts);
+        if (count > 0) {
+            *is_awaited = part_info(s->parts[i].items[0])->index_until == s->index;
+            found = (struct part_choice){.vgroup = i, .count = *is_awaited ? 0 : count};
         }
     }
     compaction_rules_deinit(&rules);
@@ -276,6 +311,7 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
         }
     }
     c = c.count > 0 ? c : find_unconverted(s);
+    c = c.count > 0 ? c : find_quiet(s, &t.awaits_quiet);
     if (c.count == 0) {
         return t;
     }

@@ -43,6 +43,8 @@ struct compaction_task {
     uint64_t index_until;       /* last log index of the newest input part */
     struct merge_table *tables; /* the tables with rows in the inputs, excluding dropped tables */
     size_t table_count;
+    /* There is no task, but a checkpoint without new rows would plan one. It is not encoded. */
+    bool awaits_quiet;
 };
 
 /* The parts of one VGroup, newest first; borrowed. */

@@ -99,6 +99,7 @@ struct tsdb {
     struct merge *merge; /* the current compaction; NULL: none */
     /* The checkpoint that planned 'merge'; 0: only the checkpoint code may touch 'merge'. */
     _Atomic uint64_t merge_index;
+    atomic_bool merge_awaits_quiet; /* see struct compaction_task */
     struct write_batch batch;
     struct large_change large;
     struct buf unpacked; /* the decompressed commands of the entry that is being applied */

@@ -34,6 +34,23 @@ TEST(compaction_plan, few_parts_are_left_alone)
     EXPECT_UINT(count_newest(sizes, LIMIT_PARTS_PER_VGROUP), LIMIT_PARTS_PER_VGROUP);
 }
 
+TEST(compaction_plan, a_quiet_vgroup_merges_four_similar_parts_with_many_rows)
+{
+    struct merge_part parts[5];
+    for (size_t i = 0; i < 5; i++) {
+        parts[i] = part_in((i < 4 ? 1 : 9) * (uint64_t)LIMIT_PART_SIZE_SMALL, 7, 7);
+        parts[i].row_count = i == 0 ? 1999997 : 1;
+    }
+    EXPECT_UINT(compaction_count_quiet(parts, 0), 0);
+    EXPECT_UINT(compaction_count_quiet(parts, 5), 4);
+    parts[0].row_count--;
+    EXPECT_UINT(compaction_count_quiet(parts, 5), 0);
+    parts[0].row_count *= 2;
+    EXPECT_UINT(compaction_count_quiet(parts, 3), 0);
+    parts[3].partition_first = parts[3].partition_last = 6;
+    EXPECT_UINT(compaction_count_quiet(parts, 5), 0);
+}
+
 TEST(compaction_plan, a_merge_takes_in_parts_not_much_larger_than_what_it_has)
 {
     const uint64_t sizes[] = {10, 20, 60, 180, 541, 1, 1, 1};

@@ -84,7 +84,7 @@ static bool is_due(struct member *m)
     bool merged = member_compaction_is_complete(m) && member_compaction_that_joins(m) != 0;
     bool changed = m->schedule.index_changed > member_control(m)->checkpoint_index || merged ||
                    member_checkpoint_left_files(m) || member_series_can_remove(m) || vacuums ||
-                   tsdb_held_size(m->db) > 0;
+                   tsdb_held_size(m->db) > 0 || tsdb_compaction_awaits_quiet(m->db);
     bool full = member_disk_space_wants_checkpoint(m);
     bool grown = full || tsdb_memory_size(m->db) > member_memory_limit(m) / 2 ||
                  member_memory_wants_checkpoint(m);
