@@ -36,17 +36,18 @@ static struct ended_value *put_value(struct ended_label *x, struct bytes text)
     struct ended_value *v = index_map_find(&x->values, hash, has_text, &text);
     if (v == NULL) {
         v = arena_take(&x->arena, sizeof *v);
-        *v = (struct ended_value){x->first, arena_copy(&x->arena, text), INT64_MAX, INT64_MIN,
-                                  .last = 0};
-        x->first = v;
+        *v = (struct ended_value){arena_copy(&x->arena, text), INT64_MAX, INT64_MIN, .last = 0};
+        x->sorted = (struct ended_value **)mem_grow((void *)x->sorted, &x->sorted_capacity,
+                                                    x->values.count + 1, sizeof(void *));
+        x->sorted[x->values.count] = v;
         index_map_put(&x->values, hash, v);
     }
     x->recent = v;
     return v;
 }
 
-/* 'r' describes only this record. 'text' is its value of the label, or NULL if its labels are invalid. */
-static void add_record(struct ended_label *x, const struct ended_value *r, size_t page,
+/* 'text' is the record's value of the label, or NULL if its labels are invalid. */
+static void add_record(struct ended_label *x, const struct ended_record *r, size_t page,
                        const struct bytes *text)
 {
     while (x->page_count <= page) {
@@ -61,9 +62,11 @@ static void add_record(struct ended_label *x, const struct ended_value *r, size_
     x->before = mem_grow(x->before, &x->record_capacity, x->record_count + 1, sizeof *x->before);
     x->before[x->record_count] = v->last;
     v->last = x->record_count;
-    v->is_of_chosen_metric = r->is_of_chosen_metric;
-    v->series_id = r->series_id;
-    v->series_hash = r->series_hash;
+    if (v->newest == 0 || r->time_last > v->time_last) {
+        v->newest = x->record_count;
+        v->series_id = r->id;
+        v->series_hash = series_key_hash(r->key);
+    }
     v->time_first = r->time_first < v->time_first ? r->time_first : v->time_first;
     v->time_last = r->time_last > v->time_last ? r->time_last : v->time_last;
 }
@@ -97,20 +100,14 @@ static struct bytes value_of(const struct metric_labels *labels, struct bytes na
     return buf_bytes(room);
 }
 
-static struct ended_value describe_record(const struct ended_scan *scan,
-                                          const struct metric_labels *labels)
+static bool is_of_chosen_metric(const struct ended_scan *scan, const struct metric_labels *labels)
 {
-    const struct ended_record *r = &scan->record;
     struct bytes metric = metric_labels_get(labels, bytes_str("__name__"));
     bool is_chosen = scan->choice.value_count == 0;
     for (size_t i = 0; i < scan->choice.value_count && !is_chosen; i++) {
         is_chosen = bytes_equal(scan->choice.values[i], metric);
     }
-    return (struct ended_value){.time_first = r->time_first,
-                                .time_last = r->time_last,
-                                .is_of_chosen_metric = is_chosen,
-                                .series_id = r->id,
-                                .series_hash = series_key_hash(r->key)};
+    return is_chosen;
 }
 
 static int compare_series_ids(const void *a, const void *b)
@@ -120,32 +117,17 @@ static int compare_series_ids(const void *a, const void *b)
     return (x > y) - (x < y);
 }
 
-static void sort_values(struct ended_label *x)
-{
-    struct ended_value **all =
-        (struct ended_value **)mem_array(x->values.count + 1, sizeof(void *));
-    size_t count = 0;
-    for (; x->first != NULL; x->first = x->first->next) {
-        all[count++] = x->first;
-    }
-    qsort((void *)all, count, sizeof(void *), compare_series_ids);
-    while (count-- > 0) {
-        all[count]->next = x->first;
-        x->first = all[count];
-    }
-    mem_free((void *)all);
-}
-
 static void fill(const struct ended_labels *l, struct ended_scan *scan)
 {
     struct metric_labels labels = {0};
     struct buf room = {0};
     for (struct ended_place place; l->count > 0 && ended_scan_next_record(scan, &place);) {
         bool is_valid = parse_key(l, scan->record.key, &labels);
-        const struct ended_value record = describe_record(scan, &labels);
+        bool is_chosen = is_valid && is_of_chosen_metric(scan, &labels);
         for (size_t i = 0; i < l->count; i++) {
-            const struct bytes text = value_of(&labels, l->names[i], &room);
-            add_record(l->indexes[i], &record, place.page, is_valid ? &text : NULL);
+            const struct bytes text =
+                is_chosen ? value_of(&labels, l->names[i], &room) : (struct bytes){0};
+            add_record(l->indexes[i], &scan->record, place.page, is_valid ? &text : NULL);
         }
     }
     buf_deinit(&room);
@@ -159,6 +141,7 @@ static void free_index(struct cached *cached)
     struct ended_label *x = (struct ended_label *)cached;
     index_map_deinit(&x->values);
     arena_deinit(&x->arena);
+    mem_free((void *)x->sorted);
     mem_free(x->before);
     mem_free(x->page_ends);
     mem_free(x);
@@ -199,8 +182,11 @@ enum err_code ended_labels_load(struct ended_labels *l, struct ended_scan *scan,
     enum err_code code = ended_scan_end(scan, e);
     for (size_t i = 0; i < missing.count; i++) {
         struct ended_label *x = missing.indexes[i];
-        sort_values(x);
+        if (x->values.count > 1) {
+            qsort((void *)x->sorted, x->values.count, sizeof(void *), compare_series_ids);
+        }
         x->cached.size = sizeof *x + x->arena.size + x->values.size +
+                         (x->sorted_capacity * sizeof(void *)) +
                          ((x->record_capacity + x->page_capacity) * sizeof(uint32_t));
         part_cache_put(code == ERR_OK ? file.cache : NULL, &x->cached);
     }

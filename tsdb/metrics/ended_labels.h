@@ -4,8 +4,10 @@
  *   value ──► its last record ──► the record before with that value ──► ...
  *
  * It covers the pages that a scan for some metrics reads, so building it costs about as much as that
- * scan. Their records are numbered from 1. Dead and woken ones are included, so the index is valid
- * for every view. It takes 4 bytes for each record and about 100 for each value, and lives in the
+ * scan. Their records are numbered from 1, and those of other metrics have no value. Dead and woken
+ * ones are included, so the index is valid for every view.
+ *
+ * It takes 4 bytes for each record and about 100 for each value, and lives in the
  * cache of parts (part_cache.h). It is immutable. Any thread. */
 #ifndef TIDEMARK_TSDB_METRICS_ENDED_LABELS_H
 #define TIDEMARK_TSDB_METRICS_ENDED_LABELS_H
@@ -19,20 +21,19 @@
 enum { ENDED_LABELS_MAX = 8 };
 
 struct ended_value {
-    struct ended_value *next;
     struct bytes text;  /* not empty */
     int64_t time_first; /* the times of all its records lie within these */
     int64_t time_last;
     uint32_t last; /* 0: it has no record */
-    /* The series of that record, whose rows can be looked up without reading the page. */
-    bool is_of_chosen_metric;
+    /* The record that ended last and its series, whose rows can be looked up without the page. */
+    uint32_t newest;
     uint64_t series_id;
     uint64_t series_hash;
 };
 
 struct ended_label {
     struct cached cached;
-    struct ended_value *first;    /* a list by ascending series_id, the order of rows in parts */
+    struct ended_value **sorted;  /* by ascending series_id, the order of rows in parts */
     struct ended_value malformed; /* the records with invalid labels */
     struct index_map values;
     uint32_t record_count;
@@ -40,6 +41,7 @@ struct ended_label {
     uint32_t *page_ends; /* for each page up to the last covered: the records up to its end */
     /* The remaining fields are private. */
     struct ended_value *recent;
+    size_t sorted_capacity;
     size_t record_capacity;
     size_t page_count;
     size_t page_capacity;

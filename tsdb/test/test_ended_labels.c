@@ -33,11 +33,12 @@ TEST(ended_labels, a_cached_index_leads_from_each_value_to_its_series)
     EXPECT(again.indexes[0] == x);
     EXPECT_UINT(x->values.count, HOST_COUNT);
     EXPECT_UINT(l.indexes[1]->values.count, 0);
-    for (const struct ended_value *value = x->first; value != NULL; value = value->next) {
+    for (size_t i = 0; i < x->values.count; i++) {
+        const struct ended_value *value = x->sorted[i];
         struct ended_place place = {0};
         struct ended_scan scan;
         EXPECT(ended_label_find(x, value->text) == value);
-        EXPECT(value->next == NULL || value->series_id < value->next->series_id);
+        EXPECT(i == 0 || x->sorted[i - 1]->series_id < value->series_id);
         ended_label_locate(x, value->last, &place);
         begin_scan(&scan, &f, v);
         const struct series *s = ended_scan_fetch(&scan, place);

@@ -115,6 +115,14 @@ static struct marking begin_marking(struct finder *f, size_t label, const uint64
     return m;
 }
 
+static const struct ended_value *value_at(const struct ended_label *x, size_t i)
+{
+    if (i + SERIES_PREFETCH_DISTANCE < x->values.count) {
+        __builtin_prefetch(&x->sorted[i + SERIES_PREFETCH_DISTANCE]->time_last);
+    }
+    return x->sorted[i];
+}
+
 static bool is_in_period(const struct finder *f, const struct ended_value *v)
 {
     return v->time_last >= f->choice.bounds.time_first &&
@@ -132,7 +140,8 @@ static const uint64_t *narrow(struct finder *f, size_t label, const uint64_t *al
         }
         return m.marks;
     }
-    for (const struct ended_value *v = m.index->first; v != NULL; v = v->next) {
+    for (size_t i = 0; i < m.index->values.count; i++) {
+        const struct ended_value *v = value_at(m.index, i);
         if (is_in_period(f, v) && promql_matches(matcher, v->text)) {
             mark(&m, v->last, SIZE_MAX);
         }
@@ -152,14 +161,14 @@ static bool adds_item(const struct promql_search *search, struct bytes text)
     return adds;
 }
 
-/* Tries to list a value by its last series without reading a page. The indexes and the choice of
+/* Tries to list a value by its newest series without reading a page. The indexes and the choice of
  * metrics must then have tested every matcher. */
 static bool settles_unread(struct finder *f, const struct ended_value *v, const uint64_t *allowed)
 {
     const struct promql_search *search = f->request.search;
     size_t tested_count = f->matcher_count + (f->choice.value_count > 0 ? 1 : 0);
     if (search->items->are_names || tested_count < search->matchers.count ||
-        !v->is_of_chosen_metric || !is_allowed(allowed, v->last) ||
+        !is_allowed(allowed, v->newest) ||
         id_list_has_between(&f->ended->files[f->file].dead, v->series_id, v->series_id)) {
         return false;
     }
@@ -193,7 +202,8 @@ static void find_items(struct finder *f, const uint64_t *allowed)
     const struct marking m = begin_marking(f, f->matcher_count, allowed);
     struct walk *walks = sql_take(&f->arena, m.index->values.count * sizeof *walks);
     size_t count = 0;
-    for (const struct ended_value *v = m.index->first; v != NULL; v = v->next) {
+    for (size_t i = 0; i < m.index->values.count; i++) {
+        const struct ended_value *v = value_at(m.index, i);
         uint32_t record = is_in_period(f, v) ? skip_excluded(&m, v->last) : 0;
         if (record > 0 && !settles_unread(f, v, allowed)) {
             walks[count++] = (struct walk){v->text, record};
