@@ -53,6 +53,10 @@ static size_t find_run(struct write_batch *w, size_t at)
         if (position + SERIES_PREFETCH_DISTANCE < end) {
             series_prefetch(series_set_at(set, position + SERIES_PREFETCH_DISTANCE), s->key.size);
         }
+        /* Another core has parsed the batch, so its keys are not in this core's cache either. */
+        if (at + SERIES_PREFETCH_DISTANCE < w->series_count) {
+            series_prefetch_bytes(s[SERIES_PREFETCH_DISTANCE].key);
+        }
         s->series = series;
     }
     return at;

@@ -365,6 +365,17 @@ static size_t step_of(const struct rows *rows, size_t max)
     return size == 0 ? max : size < ROWS_HEAP_SIZE ? ROWS_HEAP_SIZE / size : 1;
 }
 
+static void prefetch_piece(const struct rows *rows, const struct memory_piece *p)
+{
+    const struct memory_chunk *c = p->chunk;
+    for (size_t i = 0; c->table == rows->table && !c->is_sparse && i < rows->column_count; i++) {
+        const uint8_t *values = memory_chunk_values(c, rows->columns[i].place);
+        size_t width = rows->columns[i].type == VALUE_BOOL ? 1 : sizeof(uint64_t);
+        __builtin_prefetch(values + (p->from * width));
+        __builtin_prefetch(values + ((p->to - 1) * width));
+    }
+}
+
 static void next_ordered(struct memory_source *s, struct rows *rows, size_t max)
 {
     size_t step = step_of(rows, max);
@@ -372,6 +383,9 @@ static void next_ordered(struct memory_source *s, struct rows *rows, size_t max)
         struct memory_piece *p = &s->pieces[s->piece_at];
         size_t left = max - rows->count < step ? max - rows->count : step;
         size_t count = p->to - p->from < left ? p->to - p->from : left;
+        if (s->piece_at + 1 < s->piece_count) {
+            prefetch_piece(rows, p + 1);
+        }
         rows_reserve(rows, count);
         put_piece(rows, p->chunk, p->from, p->from + count);
         p->from += count;
