@@ -352,13 +352,26 @@ AVX2 static size_t count_kept(const uint8_t *keep, size_t n)
     return count + column_loops_portable.count_kept(keep + i, n - i);
 }
 
+/* Lists four rows at a time from a table, because the end of a loop over the bits is unpredictable. */
 AVX2 static size_t list_kept(const uint8_t *keep, size_t n, uint16_t *out)
 {
+    /* The positions of the set bits of each index, in 16 bits each. */
+    static const uint64_t positions[16] = {
+        0x0, 0x0,     0x1,     0x10000,     0x2,     0x20000,     0x20001,     0x200010000,
+        0x3, 0x30000, 0x30001, 0x300010000, 0x30002, 0x300020000, 0x300020001, 0x3000200010000};
     size_t count = 0;
     size_t i = 0;
     for (; i + BYTES <= n; i += BYTES) {
-        for (uint32_t bits = find_kept(keep + i); bits != 0; bits &= bits - 1) {
-            out[count++] = (uint16_t)(i + (size_t)__builtin_ctz(bits));
+        uint32_t bits = find_kept(keep + i);
+        if (bits == 0) {
+            continue;
+        }
+#pragma GCC unroll 8
+        for (size_t at = 0; at < BYTES; at += 4) {
+            unsigned four = bits >> at & 15;
+            uint64_t rows = positions[four] + ((i + at) * UINT64_C(0x0001000100010001));
+            memcpy(out + count, &rows, sizeof rows);
+            count += (size_t)__builtin_popcount(four);
         }
     }
     size_t end = count + column_loops_portable.list_kept(keep + i, n - i, out + count);
