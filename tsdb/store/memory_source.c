@@ -111,6 +111,9 @@ static bool sort_by_insertion(struct memory_place *places, size_t count)
 {
     size_t moves = 0;
     for (size_t i = 1; i < count; i++) {
+        if (places[i - 1].time <= places[i].time) {
+            continue;
+        }
         struct memory_place place = places[i];
         size_t at = i;
         for (; at > 0 && places[at - 1].time > place.time; at--) {
@@ -147,29 +150,35 @@ static bool is_hidden(const struct memory_range *r, int64_t time, uint64_t index
     return r->tombstones != NULL && series_tombstones_touch(r->tombstones, index, time, time);
 }
 
+/* Lists the visible ones of a chunk's first 'rows' rows. s->places must have room for all. */
+static void add_places(struct memory_source *s, const struct memory_chunk *c, size_t rows,
+                       struct memory_range r)
+{
+    const int64_t *times = memory_chunk_times(c);
+    bool has_deletes = r.hidden_count > 0 || r.tombstones != NULL;
+    uint32_t piece = (uint32_t)s->piece_count;
+    struct memory_place *next = s->places + s->place_count;
+    for (uint32_t row = 0; row < rows; row++) {
+        int64_t time = times[row];
+        if (time >= r.from && time <= r.until &&
+            !(has_deletes && is_hidden(&r, time, memory_chunk_index(c, row)))) {
+            *next++ = (struct memory_place){time, piece, row};
+        }
+    }
+    s->place_count = (size_t)(next - s->places);
+}
+
 static void list_unordered(struct memory_source *s, const struct memory_series *series,
                            const struct memory_range *r)
 {
     size_t capacity = 0;
     size_t place_capacity = 8;
-    bool has_deletes = r->hidden_count > 0 || r->tombstones != NULL;
     s->places = mem_array(place_capacity, sizeof *s->places);
     for (const struct memory_chunk *c = memory_series_first(series); c != NULL;
          c = memory_chunk_next(c)) {
         size_t rows = memory_chunk_rows(c, r->index);
-        const int64_t *times = memory_chunk_times(c);
-        for (size_t row = 0; row < rows; row++) {
-            if (times[row] < r->from || times[row] > r->until ||
-                (has_deletes && is_hidden(r, times[row], memory_chunk_index(c, row)))) {
-                continue;
-            }
-            if (s->place_count == place_capacity) {
-                s->places =
-                    mem_grow(s->places, &place_capacity, s->place_count + 1, sizeof *s->places);
-            }
-            s->places[s->place_count++] =
-                (struct memory_place){times[row], (uint32_t)s->piece_count, (uint32_t)row};
-        }
+        s->places = mem_grow(s->places, &place_capacity, s->place_count + rows, sizeof *s->places);
+        add_places(s, c, rows, *r);
         add_piece(s, &capacity, c, 0, rows);
     }
     sort_places(s, series->rule);
@@ -365,14 +374,14 @@ static size_t step_of(const struct rows *rows, size_t max)
     return size == 0 ? max : size < ROWS_HEAP_SIZE ? ROWS_HEAP_SIZE / size : 1;
 }
 
-static void prefetch_piece(const struct rows *rows, const struct memory_piece *p)
+/* Inlined, because GCC may remove the call of a function that only prefetches. */
+__attribute__((always_inline)) static inline void
+prefetch_row(const struct rows *rows, const struct memory_chunk *c, size_t row)
 {
-    const struct memory_chunk *c = p->chunk;
     for (size_t i = 0; c->table == rows->table && !c->is_sparse && i < rows->column_count; i++) {
         const uint8_t *values = memory_chunk_values(c, rows->columns[i].place);
         size_t width = rows->columns[i].type == VALUE_BOOL ? 1 : sizeof(uint64_t);
-        __builtin_prefetch(values + (p->from * width));
-        __builtin_prefetch(values + ((p->to - 1) * width));
+        __builtin_prefetch(values + (row * width));
     }
 }
 
@@ -384,7 +393,7 @@ static void next_ordered(struct memory_source *s, struct rows *rows, size_t max)
         size_t left = max - rows->count < step ? max - rows->count : step;
         size_t count = p->to - p->from < left ? p->to - p->from : left;
         if (s->piece_at + 1 < s->piece_count) {
-            prefetch_piece(rows, p + 1);
+            prefetch_row(rows, p[1].chunk, p[1].from);
         }
         rows_reserve(rows, count);
         put_piece(rows, p->chunk, p->from, p->from + count);
@@ -454,6 +463,10 @@ static void next_sorted(struct memory_source *s, struct rows *rows, size_t max)
         size_t count = count_neighbours(s, max - rows->count < step ? max - rows->count : step);
         if (count > 1) {
             const struct memory_place *p = &s->places[s->place_at];
+            if (s->place_at + count < s->place_count) {
+                const struct memory_place *next = p + count;
+                prefetch_row(rows, s->pieces[next->chunk].chunk, next->row);
+            }
             put_piece(rows, s->pieces[p->chunk].chunk, p->row, p->row + count);
             s->place_at += count;
             continue;
