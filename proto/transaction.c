@@ -32,20 +32,11 @@ struct command_object step_object(const struct step *step)
     return command_read_object(step->body, fields[form][0], fields[form][1]);
 }
 
-static size_t varint_size(uint64_t v)
-{
-    size_t size = 1;
-    for (; v >= 0x80; v >>= 7) {
-        size++;
-    }
-    return size;
-}
-
 /* The size is computed first, because wire_end() would move a large body. */
 void transaction_put_step(struct buf *transaction, const struct step *step)
 {
     wire_put_tag(transaction, PB_TRANSACTION_STEPS, WIRE_BYTES);
-    buf_put_varint(transaction, 1 + varint_size(step->body.size) + step->body.size);
+    buf_put_varint(transaction, 1 + bytes_varint_size(step->body.size) + step->body.size);
     wire_put_item(transaction, (uint32_t)step->kind, step->body);
 }
 

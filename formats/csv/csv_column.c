@@ -203,11 +203,6 @@ static enum err_code guess_type(const struct detection *d, size_t field, const s
                    texts->line, c->name, shown.text, shown.text, c->name);
 }
 
-static bool is_stored(const struct csv_column *c)
-{
-    return c->role == CSV_ROLE_VALUE || c->role == CSV_ROLE_TAG;
-}
-
 enum err_code csv_column_detect(struct csv_column *columns, size_t count,
                                 struct csv_column_input input, struct buf *notes, struct err *e)
 {
@@ -215,7 +210,7 @@ enum err_code csv_column_detect(struct csv_column *columns, size_t count,
     struct survey *surveys = mem_array(count + 1, sizeof *surveys);
     for (size_t i = 0; i < count; i++) {
         struct survey *s = &surveys[i];
-        if (is_stored(&columns[i])) {
+        if (csv_column_is_stored(&columns[i])) {
             survey_column(&d, i, &columns[i], s);
         }
         if (holds_numbers(&columns[i], s)) {
@@ -228,10 +223,11 @@ enum err_code csv_column_detect(struct csv_column *columns, size_t count,
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         struct csv_column *c = &columns[i];
-        if (is_stored(c) && holds_numbers(c, &surveys[i])) {
+        if (csv_column_is_stored(c) && holds_numbers(c, &surveys[i])) {
             code = choose_decimal(&d, &surveys[i], c, e);
         }
-        if (code == ERR_OK && is_stored(c) && c->type == 0 && d.options->target_count == 0) {
+        if (code == ERR_OK && csv_column_is_stored(c) && c->type == 0 &&
+            d.options->target_count == 0) {
             code = guess_type(&d, i, &surveys[i], c, e);
         }
     }

@@ -64,4 +64,9 @@ MUST_CHECK enum err_code csv_column_clean(struct csv_column *c, const struct csv
                                           uint64_t line, struct csv_field *field,
                                           char dst[CSV_NUMBER_SIZE], struct err *e);
 
+static inline bool csv_column_is_stored(const struct csv_column *c)
+{
+    return c->role == CSV_ROLE_VALUE || c->role == CSV_ROLE_TAG;
+}
+
 #endif

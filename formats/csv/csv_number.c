@@ -8,27 +8,17 @@
 
 enum { DOUBLE_DIGITS = 15 }; /* a double holds every integer of this many digits exactly */
 
-static bool take(struct bytes *text, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (text->size < size || memcmp(text->data, prefix, size) != 0) {
-        return false;
-    }
-    *text = bytes_of(text->data + size, text->size - size);
-    return true;
-}
-
 /* Consumes a space, a no-break space, a narrow no-break space or a thin space. */
 static bool take_space(struct bytes *text)
 {
-    return take(text, " ") || take(text, "\xc2\xa0") || take(text, "\xe2\x80\xaf") ||
-           take(text, "\xe2\x80\x89");
+    return bytes_take_prefix(text, " ") || bytes_take_prefix(text, "\xc2\xa0") ||
+           bytes_take_prefix(text, "\xe2\x80\xaf") || bytes_take_prefix(text, "\xe2\x80\x89");
 }
 
 static bool take_group_mark(struct bytes *text, bool comma)
 {
-    return take(text, comma ? "." : ",") || take_space(text) || take(text, "'") ||
-           take(text, "\xe2\x80\x99");
+    return bytes_take_prefix(text, comma ? "." : ",") || take_space(text) ||
+           bytes_take_prefix(text, "'") || bytes_take_prefix(text, "\xe2\x80\x99");
 }
 
 static size_t count_digits(struct bytes text)
@@ -54,11 +44,12 @@ static bool rewrite(struct bytes text, bool comma, char dst[CSV_NUMBER_SIZE], st
         return false;
     }
     size_t size = 0;
-    while (take_space(&text) || take(&text, "\t")) {
+    while (take_space(&text) || bytes_take_prefix(&text, "\t")) {
     }
-    if (take(&text, "-") || take(&text, "\xe2\x88\x92") || take(&text, "\xe2\x80\x93")) {
+    if (bytes_take_prefix(&text, "-") || bytes_take_prefix(&text, "\xe2\x88\x92") ||
+        bytes_take_prefix(&text, "\xe2\x80\x93")) {
         dst[size++] = '-';
-    } else if (take(&text, "+")) {
+    } else if (bytes_take_prefix(&text, "+")) {
         dst[size++] = '+';
     }
     size_t first = count_digits(text);
@@ -71,14 +62,14 @@ static bool rewrite(struct bytes text, bool comma, char dst[CSV_NUMBER_SIZE], st
         text = rest;
         move_bytes(&text, 3, dst, &size);
     }
-    if (take(&text, comma ? "," : ".")) {
+    if (bytes_take_prefix(&text, comma ? "," : ".")) {
         dst[size++] = '.';
         if (comma && count_digits(text) == 0) {
             return false;
         }
     }
     while (text.size > 0) { /* the fraction and the exponent */
-        if (take(&text, "\xe2\x88\x92")) {
+        if (bytes_take_prefix(&text, "\xe2\x88\x92")) {
             dst[size++] = '-';
         } else if (text.data[0] == '.' || text.data[0] <= ' ' || text.data[0] >= 0x80) {
             break;
@@ -86,7 +77,7 @@ static bool rewrite(struct bytes text, bool comma, char dst[CSV_NUMBER_SIZE], st
             move_bytes(&text, 1, dst, &size);
         }
     }
-    while (take_space(&text) || take(&text, "\t")) {
+    while (take_space(&text) || bytes_take_prefix(&text, "\t")) {
     }
     double number = 0;
     *plain = bytes_of(dst, size);
@@ -108,7 +99,7 @@ static bool is_address(struct bytes text)
  * decide. */
 static enum csv_number_form short_form(struct bytes text)
 {
-    (void)take(&text, "-");
+    (void)bytes_take_prefix(&text, "-");
     size_t whole = count_digits(text);
     if (whole == 0 || text.size > 32) {
         return CSV_NUMBER_NONE;
@@ -202,7 +193,7 @@ bool csv_number_is_rounded(struct bytes plain)
     if (plain.size <= DOUBLE_DIGITS) {
         return false;
     }
-    (void)(take(&plain, "+") || take(&plain, "-"));
+    (void)(bytes_take_prefix(&plain, "+") || bytes_take_prefix(&plain, "-"));
     uint64_t whole = 0;
     if (!value_text_uint64(plain, &whole) || whole > UINT64_C(1) << 63) {
         return count_digits(plain) == plain.size;

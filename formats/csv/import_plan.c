@@ -34,15 +34,10 @@ static enum err_code check_constants(const struct import_request *r, struct err 
     return ERR_OK;
 }
 
-static bool is_stored(const struct csv_column *c)
-{
-    return c->role == CSV_ROLE_VALUE || c->role == CSV_ROLE_TAG;
-}
-
 static size_t find_field(const struct csv_layout *l, const char *name)
 {
     for (size_t i = 0; i < l->count; i++) {
-        if (is_stored(&l->columns[i]) && strcmp(l->columns[i].name, name) == 0) {
+        if (csv_column_is_stored(&l->columns[i]) && strcmp(l->columns[i].name, name) == 0) {
             return i;
         }
     }
@@ -226,7 +221,7 @@ static enum err_code plan_columns(struct import_plan *p, const struct csv_layout
     p->columns = mem_array(l->count, sizeof *p->columns);
     for (size_t i = 0; i < l->count; i++) {
         const char *name = l->columns[i].name;
-        if (!is_stored(&l->columns[i]) || table_has_tag(t, name)) {
+        if (!csv_column_is_stored(&l->columns[i]) || table_has_tag(t, name)) {
             continue;
         }
         const Tidemark__V1__ColumnDefinition *c = find_column(t, name);

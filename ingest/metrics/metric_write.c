@@ -140,11 +140,6 @@ struct metric_write_row *metric_write_add_row(struct metric_write *w, enum metri
 
 /* --- series --- */
 
-static bool is_text(struct bytes text)
-{
-    return text.size == 0 || (utf8_is_valid(text) && memchr(text.data, 0, text.size) == NULL);
-}
-
 static enum err_code check_labels(const struct metric_labels *l, struct err *e)
 {
     for (size_t i = 0; i < l->count; i++) {
@@ -153,7 +148,7 @@ static enum err_code check_labels(const struct metric_labels *l, struct err *e)
             return err_set(e, ERR_INVALID, "a label has no name");
         }
         if (!(metric_text_is_plain(label->name) && metric_text_is_plain(label->value)) &&
-            !(is_text(label->name) && is_text(label->value))) {
+            !(utf8_is_text(label->name) && utf8_is_text(label->value))) {
             return err_set(e, ERR_INVALID, "a label is not UTF-8, or has a zero byte");
         }
     }
@@ -359,7 +354,7 @@ static enum err_code read_labels(struct metric_write *w, struct err *e)
 
 static void name_metric(struct bytes name, struct err *e)
 {
-    if (name.size > 0 && name.size <= SHOWN_SIZE_MAX && is_text(name)) {
+    if (name.size > 0 && name.size <= SHOWN_SIZE_MAX && utf8_is_text(name)) {
         (void)err_wrap(e, "%.*s", (int)name.size, (const char *)name.data);
     }
 }
@@ -462,8 +457,8 @@ void metric_write_describe(struct metric_write *w, struct bytes name, enum metri
     buf_reset(&w->scratch);
     fill_series(&draft, buf_extend(&w->scratch, size), METRIC_TABLE_METADATA, tags);
     uint64_t hash = hash64(draft.key);
-    if (index_map_find(&w->descriptions, hash, has_key, &draft.key) != NULL || !is_text(name) ||
-        !is_text(unit) || !is_text(help)) {
+    if (index_map_find(&w->descriptions, hash, has_key, &draft.key) != NULL ||
+        !utf8_is_text(name) || !utf8_is_text(unit) || !utf8_is_text(help)) {
         return;
     }
     struct metric_write_series *s = make_series(w, METRIC_TABLE_METADATA, tags);

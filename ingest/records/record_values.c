@@ -34,11 +34,6 @@ static enum value_type stored_type_of(const struct record_target *to)
     return table_field(to->targets->table, to->targets->indexes[to->place]).type;
 }
 
-static bool is_timestamp(enum sql_type type)
-{
-    return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
-}
-
 static bool is_json(enum sql_type type)
 {
     return type == SQL_JSON || type == SQL_JSONB;
@@ -106,7 +101,7 @@ static bool put_exact_text(const struct record_target *to, struct bytes text)
     if (!put_text(to, text)) {
         return false;
     }
-    if (!is_timestamp(type_of(to)) || !must_be_exact(to) ||
+    if (!sql_type_is_timestamp(type_of(to)) || !must_be_exact(to) ||
         memchr(text.data, '.', text.size) == NULL) {
         return true;
     }
@@ -129,7 +124,7 @@ static bool put_tag(const struct record_target *to, struct bytes text)
 {
     size_t sign_size = text.size > 0 && text.data[0] == '-' ? 1 : 0;
     uint64_t count = 0;
-    if (is_timestamp(type_of(to)) && text.size > 0 &&
+    if (sql_type_is_timestamp(type_of(to)) && text.size > 0 &&
         digits_read(bytes_of(text.data + sign_size, text.size - sign_size), INT64_MAX, &count)) {
         return put_time_units(to, sign_size > 0 ? -(sql_wide)count : (sql_wide)count);
     }
@@ -168,7 +163,7 @@ static bool put_whole(const struct record_target *to, const struct sql_record_va
     if (value_is_real(stored_type_of(to))) {
         return put_real(to, is_signed ? LINE_INTEGER : LINE_UNSIGNED, v->word);
     }
-    if (is_timestamp(type)) {
+    if (sql_type_is_timestamp(type)) {
         return put_time_units(to, is_signed ? (sql_wide)(int64_t)v->word : (sql_wide)v->word);
     }
     if (!sql_type_is_integer(type) && type != SQL_NUMERIC && !is_json(type)) {
@@ -228,13 +223,13 @@ bool sql_record_find_time(const struct table *t, struct stored_index *out)
     }
     if (table_find_field(t, bytes_str("time"), out)) {
         enum sql_type type = sql_stored_column(t, *out).type;
-        if (is_timestamp(type) || type == SQL_DATE || sql_type_is_integer(type)) {
+        if (sql_type_is_timestamp(type) || type == SQL_DATE || sql_type_is_integer(type)) {
             return true;
         }
     }
     for (size_t i = 0; i < table_declared_count(t); i++) {
         *out = table_stored_index(t, (struct declared_index){i});
-        if (is_timestamp(sql_stored_column(t, *out).type)) {
+        if (sql_type_is_timestamp(sql_stored_column(t, *out).type)) {
             return true;
         }
     }
@@ -245,7 +240,7 @@ bool sql_record_find_time(const struct table *t, struct stored_index *out)
 static int64_t unit_of(const struct record_target *to)
 {
     const struct table *t = to->targets->table;
-    if (is_timestamp(type_of(to))) {
+    if (sql_type_is_timestamp(type_of(to))) {
         return timestamp_unit_of(to);
     }
     if (type_of(to) == SQL_DATE) {
@@ -258,7 +253,7 @@ static int64_t unit_of(const struct record_target *to)
  * unit. */
 static bool put_instant(const struct record_target *to, sql_wide nanos)
 {
-    if (is_timestamp(type_of(to))) {
+    if (sql_type_is_timestamp(type_of(to))) {
         return put_nanos(to, nanos);
     }
     sql_wide count = sql_floor_divide(nanos, unit_of(to));

@@ -37,6 +37,32 @@ int bytes_compare(struct bytes a, struct bytes b); /* like memcmp, shorter first
 bool bytes_is_zero(struct bytes b);
 int bytes_hex_digit(uint8_t c); /* 0 to 15, or -1 if c is not a hex digit of either case */
 
+static inline bool bytes_has(struct bytes b, uint8_t byte)
+{
+    return b.size > 0 && memchr(b.data, byte, b.size) != NULL;
+}
+
+/* Removes 'prefix' from the start of *text. Returns false if the text starts otherwise. */
+static inline bool bytes_take_prefix(struct bytes *text, const char *prefix)
+{
+    size_t size = strlen(prefix);
+    if (text->size < size || memcmp(text->data, prefix, size) != 0) {
+        return false;
+    }
+    *text = bytes_of(text->data + size, text->size - size);
+    return true;
+}
+
+/* The number of bytes that buf_put_varint() writes for 'v'. */
+static inline size_t bytes_varint_size(uint64_t v)
+{
+    size_t size = 1;
+    for (; v >= 0x80; v >>= 7) {
+        size++;
+    }
+    return size;
+}
+
 static inline void bytes_put_u16(uint8_t *p, uint16_t v)
 {
     p[0] = (uint8_t)v;
@@ -68,6 +94,11 @@ static inline uint32_t bytes_get_u32(const uint8_t *p)
 static inline uint64_t bytes_get_u64(const uint8_t *p)
 {
     return (uint64_t)bytes_get_u32(p) | (uint64_t)bytes_get_u32(p + 4) << 32;
+}
+
+static inline uint32_t bytes_get_u32_big_endian(const uint8_t *p)
+{
+    return __builtin_bswap32(bytes_get_u32(p));
 }
 
 struct buf {

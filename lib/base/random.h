@@ -21,4 +21,11 @@ uint64_t random_below(struct random *r, uint64_t limit); /* 0 .. limit - 1; limi
 uint64_t random_between(struct random *r, uint64_t low, uint64_t high); /* both included */
 bool random_chance(struct random *r, uint64_t numerator, uint64_t denominator);
 
+/* Hashes a word, so that each of its bits affects all bits of the result. */
+static inline uint64_t random_mix(uint64_t word)
+{
+    struct random r = random_seeded(word);
+    return random_u64(&r);
+}
+
 #endif

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "base/text/ascii.h"
 #include "base/text/digits.h"
 
 static const char PREFIX[] = SCRAM_MECHANISM "$";
@@ -176,16 +177,6 @@ static void draw_nonce(struct scram *s)
     }
 }
 
-static bool is_nonce(struct bytes text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] <= ' ' || text.data[i] > '~') {
-            return false;
-        }
-    }
-    return text.size > 0;
-}
-
 static struct secret_hash sign(const struct scram *s, const struct secret_hash *key)
 {
     return secret_hmac(secret_bytes(key), buf_bytes(&s->transcript));
@@ -233,7 +224,7 @@ enum err_code scram_server_first(struct scram *s, const struct scram_verifier *v
     (void)take_attribute(&c, 'n');
     struct bytes nonce = take_attribute(&c, 'r');
     if (c.bad || client_first.size > SCRAM_MESSAGE_SIZE_MAX || identity.size > 0 ||
-        !is_binding_flag(s, binding) || !is_nonce(nonce)) {
+        !is_binding_flag(s, binding) || !ascii_is_visible(nonce)) {
         return refuse_message(e);
     }
     expect_binding(s, binding);
@@ -301,7 +292,7 @@ enum err_code scram_client_final(struct scram *s, struct bytes password, struct 
     v->salt_size = (uint32_t)decode(take_attribute(&c, 's'), v->salt, sizeof v->salt);
     v->iterations = read_count(take_attribute(&c, 'i'));
     if (c.bad || server_first.size > SCRAM_MESSAGE_SIZE_MAX || v->salt_size == 0 ||
-        !is_nonce(nonce) || nonce.size <= s->nonce.size ||
+        !ascii_is_visible(nonce) || nonce.size <= s->nonce.size ||
         !bytes_equal(bytes_of(nonce.data, s->nonce.size), buf_bytes(&s->nonce))) {
         return refuse_message(e);
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Binary search in an array of structs that is sorted by a uint64_t field, and the order of such
- * numbers. */
+/* Binary search in an array of structs that is sorted by a uint64_t field, and comparators for
+ * qsort() and bsearch(). */
 #ifndef TIDEMARK_BASE_SORTED_H
 #define TIDEMARK_BASE_SORTED_H
 
@@ -8,7 +8,20 @@
 #include <stdint.h>
 #include <string.h>
 
-/* For qsort() and bsearch() of uint64_t. */
+#include "base/bytes.h"
+
+static inline int sorted_compare_bytes(const void *a, const void *b)
+{
+    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
+}
+
+static inline int sorted_compare_u32(const void *a, const void *b)
+{
+    uint32_t x = *(const uint32_t *)a;
+    uint32_t y = *(const uint32_t *)b;
+    return (x > y) - (x < y);
+}
+
 static inline int sorted_compare_u64(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a;

@@ -21,4 +21,10 @@ static inline bool utf8_exceeds(struct bytes text, size_t count_max)
     return count_max > 0 && text.size > count_max && utf8_count(text) > count_max;
 }
 
+/* Whether the bytes are valid UTF-8 without a zero byte. */
+static inline bool utf8_is_text(struct bytes text)
+{
+    return text.size == 0 || (utf8_is_valid(text) && memchr(text.data, 0, text.size) == NULL);
+}
+
 #endif

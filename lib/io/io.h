@@ -182,4 +182,10 @@ MUST_CHECK enum err_code io_read_file(struct io *io, const char *path, size_t si
 MUST_CHECK enum err_code io_replace_file(struct io *io, const char *dir, const char *name,
                                          struct bytes content, struct err *e);
 
+/* Orders two struct io_name for qsort(). */
+static inline int io_compare_names(const void *a, const void *b)
+{
+    return strcmp(((const struct io_name *)a)->name, ((const struct io_name *)b)->name);
+}
+
 #endif

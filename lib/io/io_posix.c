@@ -327,11 +327,6 @@ static enum err_code posix_rmdir(struct io *io, const char *path, struct err *e)
     return rmdir(path) == 0 ? ERR_OK : fail(e, path, "rmdir");
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(((const struct io_name *)a)->name, ((const struct io_name *)b)->name);
-}
-
 static bool is_dir(int dir_fd, const struct dirent *entry)
 {
     if (entry->d_type == DT_UNKNOWN || entry->d_type == DT_LNK) {
@@ -365,7 +360,7 @@ static enum err_code read_names(DIR *dir, const char *path, struct io_name **nam
         name->is_dir = is_dir(dirfd(dir), entry);
     }
     if (*count > 0) {
-        qsort(*names, *count, sizeof **names, compare_names);
+        qsort(*names, *count, sizeof **names, io_compare_names);
     }
     return ERR_OK;
 }

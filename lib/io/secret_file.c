@@ -8,11 +8,6 @@
 
 enum { FILE_SIZE_MAX = 4 * SECRET_FILE_SIZE_MAX };
 
-static bool has_byte(struct bytes b, uint8_t byte)
-{
-    return memchr(b.data, byte, b.size) != NULL;
-}
-
 /* Strips trailing blank lines, but keeps the trailing spaces of the secret's own line. */
 static size_t size_without_blank_lines(struct bytes text)
 {
@@ -40,10 +35,10 @@ enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_
     if (line.size == 0) {
         return err_set(e, ERR_INVALID, "it is empty");
     }
-    if (has_byte(line, 0) || !utf8_is_valid(line)) {
+    if (bytes_has(line, 0) || !utf8_is_valid(line)) {
         return err_set(e, ERR_INVALID, "it is not UTF-8 text; save it as UTF-8");
     }
-    if (has_byte(line, '\n') || has_byte(line, '\r')) {
+    if (bytes_has(line, '\n') || bytes_has(line, '\r')) {
         return err_set(e, ERR_INVALID, "it has more than one line; keep only the secret in it");
     }
     if (line.size > SECRET_FILE_SIZE_MAX) {

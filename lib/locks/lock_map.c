@@ -15,15 +15,9 @@ void lock_map_deinit(struct lock_map *m)
     *m = (struct lock_map){.seed = m->seed};
 }
 
-static uint64_t mix(uint64_t word)
-{
-    struct random r = random_seeded(word);
-    return random_u64(&r);
-}
-
 uint64_t lock_map_hash(const struct lock_map *m, struct lock_map_key key)
 {
-    return mix(mix(m->seed ^ key.high) ^ key.low);
+    return random_mix(random_mix(m->seed ^ key.high) ^ key.low);
 }
 
 static struct lock_map_entry **bucket_of(const struct lock_map *m, struct lock_map_key key)

@@ -81,17 +81,6 @@ static bool is_token(struct bytes text)
     return text.size > 0;
 }
 
-/* Whether the text is non-empty visible ASCII, as a request target must be. */
-static bool is_visible(struct bytes text)
-{
-    for (size_t i = 0; i < text.size; i++) {
-        if (text.data[i] <= ' ' || text.data[i] > '~') {
-            return false;
-        }
-    }
-    return text.size > 0;
-}
-
 static bool is_value(struct bytes text)
 {
     for (size_t i = 0; i < text.size; i++) {
@@ -161,10 +150,10 @@ static struct bytes without_origin(struct bytes target)
 
 static struct http_refusal take_target(struct reader *r, struct bytes target, struct http_head *h)
 {
-    if (is_visible(target)) {
+    if (ascii_is_visible(target)) {
         target = without_origin(target);
     }
-    if (target.size == 0 || target.data[0] != '/' || !is_visible(target)) {
+    if (target.size == 0 || target.data[0] != '/' || !ascii_is_visible(target)) {
         return bad("the target is not a path");
     }
     struct bytes path;

@@ -190,11 +190,6 @@ static enum err_code open_url(struct bucket_io *b, const char *path, struct file
     return ERR_OK;
 }
 
-static int compare_names(const void *a, const void *b)
-{
-    return strcmp(((const struct io_name *)a)->name, ((const struct io_name *)b)->name);
-}
-
 static enum err_code list_url(struct bucket_io *b, const char *path, struct io_name **names,
                               size_t *count, struct err *e)
 {
@@ -209,7 +204,7 @@ static enum err_code list_url(struct bucket_io *b, const char *path, struct io_n
     for (size_t i = 0; i < d->n_files; i++) {
         (void)snprintf((*names)[i].name, sizeof(*names)[i].name, "%s", d->files[i]->name);
     }
-    qsort(*names, *count, sizeof **names, compare_names);
+    qsort(*names, *count, sizeof **names, io_compare_names);
     return ERR_OK;
 }
 

@@ -142,13 +142,6 @@ static void ignore_tag(void *self, const char *tag)
     (void)tag;
 }
 
-static void ignore_parameter(void *self, const char *name, const char *value)
-{
-    (void)self;
-    (void)name;
-    (void)value;
-}
-
 /* Overrides the database's session defaults, such as timeouts. They do not affect plain tables,
  * which are written without a session, so they must not block ingest into other tables either.
  * The lock timeout lets the sender learn why its write waits. */
@@ -158,8 +151,7 @@ static const char session_options[] =
 
 static bool open_session(struct ingest_records *r)
 {
-    const struct sql_client client = {
-        .self = r, .complete = ignore_tag, .report = take_report, .parameter = ignore_parameter};
+    const struct sql_client client = {.self = r, .complete = ignore_tag, .report = take_report};
     struct buf database = {0};
     buf_put_bytes(&database, r->options.database);
     buf_put_u8(&database, 0);

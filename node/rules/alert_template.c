@@ -29,16 +29,6 @@ static bool is(struct bytes word, const char *text)
     return bytes_equal(word, bytes_str(text));
 }
 
-static bool accept(struct bytes *rest, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (rest->size < size || memcmp(rest->data, prefix, size) != 0) {
-        return false;
-    }
-    *rest = bytes_of(rest->data + size, rest->size - size);
-    return true;
-}
-
 static struct bytes take(struct bytes *rest, size_t size)
 {
     struct bytes head = bytes_of(rest->data, size);
@@ -131,13 +121,14 @@ static bool read_operand(struct expansion *x, struct bytes word, struct template
         *out = (struct template_value){.kind = TEMPLATE_NUMBER, .number = x->data->value};
         return true;
     }
-    if (accept(&word, "$externalLabels.")) {
+    if (bytes_take_prefix(&word, "$externalLabels.")) {
         return is_identifier(word);
     }
-    if (!accept(&word, "$labels") && !(is_at_root && accept(&word, ".Labels"))) {
+    if (!bytes_take_prefix(&word, "$labels") &&
+        !(is_at_root && bytes_take_prefix(&word, ".Labels"))) {
         return read_literal(x, word, out);
     }
-    if (!accept(&word, ".")) {
+    if (!bytes_take_prefix(&word, ".")) {
         *out = (struct template_value){.kind = TEMPLATE_LABELS, .text = x->data->labels};
         return word.size == 0;
     }
@@ -172,7 +163,7 @@ static bool run_command(struct expansion *x, struct bytes *rest, bool is_piped,
 static bool run_pipeline(struct expansion *x, struct bytes rest, struct template_value *value)
 {
     bool ok = run_command(x, &rest, false, value);
-    while (ok && accept(&rest, "|")) {
+    while (ok && bytes_take_prefix(&rest, "|")) {
         ok = run_command(x, &rest, true, value);
     }
     return ok;
@@ -217,7 +208,7 @@ static bool run_action(struct expansion *x, struct bytes action)
         return !b->is_text;
     }
     struct template_value v = {0};
-    bool ok = accept(&word, "/*") || run_pipeline(x, action, &v);
+    bool ok = bytes_take_prefix(&word, "/*") || run_pipeline(x, action, &v);
     if (ok && b->is_shown) {
         template_value_print(v, x->out);
     }
@@ -246,18 +237,18 @@ static void expand_next(struct expansion *x, struct bytes *rest)
 {
     struct bytes text = take_until(rest, '{');
     struct bytes whole = *rest;
-    bool trims = accept(rest, "{{- ");
+    bool trims = bytes_take_prefix(rest, "{{- ");
     while (trims && text.size > 0 && ascii_is_space(text.data[text.size - 1])) {
         text.size--;
     }
     put_text(x, text);
-    if (!trims && !accept(rest, "{{")) {
+    if (!trims && !bytes_take_prefix(rest, "{{")) {
         return;
     }
     struct bytes action = take_until(rest, '}');
     trims = action.size >= 2 && memcmp(action.data + action.size - 2, " -", 2) == 0;
     action.size -= trims ? 2 : 0;
-    if (!accept(rest, "}}") || !run_action(x, action)) {
+    if (!bytes_take_prefix(rest, "}}") || !run_action(x, action)) {
         whole.size -= rest->size;
         x->data->unsupported = x->data->unsupported.size == 0 ? whole : x->data->unsupported;
         put_text(x, whole);

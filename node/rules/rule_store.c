@@ -37,13 +37,6 @@ static void ignore_tag(void *self, const char *tag)
     (void)tag;
 }
 
-static void ignore_parameter(void *self, const char *name, const char *value)
-{
-    (void)self;
-    (void)name;
-    (void)value;
-}
-
 static bool ignore_shape(void *self, const struct sql_shape *shape)
 {
     (void)self;
@@ -53,11 +46,8 @@ static bool ignore_shape(void *self, const struct sql_shape *shape)
 
 struct sql_client rule_quiet_client(struct sql_error *error)
 {
-    return (struct sql_client){.self = error,
-                               .describe = ignore_shape,
-                               .complete = ignore_tag,
-                               .report = take_report,
-                               .parameter = ignore_parameter};
+    return (struct sql_client){
+        .self = error, .describe = ignore_shape, .complete = ignore_tag, .report = take_report};
 }
 
 static bool take_rows(void *store, const struct sql_context *c, const struct sql_shape *shape,

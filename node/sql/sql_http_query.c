@@ -169,13 +169,6 @@ static void count_statement(void *query, const char *tag)
     ((struct language_query *)query)->task.counters->statements++;
 }
 
-static void ignore_parameter(void *query, const char *name, const char *value)
-{
-    (void)query;
-    (void)name;
-    (void)value;
-}
-
 static bool send_language_piece(void *query, struct bytes piece)
 {
     struct language_query *q = query;
@@ -188,10 +181,8 @@ static void run_language(struct sql_task *task)
     struct sql_language_call *call = q->options.call;
     struct sql_startup_parameter parameters[] = {{"database", q->options.database},
                                                  {"application_name", q->options.language->name}};
-    const struct sql_client client = {.self = q,
-                                      .complete = count_statement,
-                                      .report = note_report,
-                                      .parameter = ignore_parameter};
+    const struct sql_client client = {
+        .self = q, .complete = count_statement, .report = note_report};
     call->backend = &task->backend;
     call->send = q->options.stream != NULL ? send_language_piece : NULL;
     call->sender = q;

@@ -256,13 +256,6 @@ static void report(void *self, const struct sql_report *message)
     }
 }
 
-static void parameter(void *self, const char *name, const char *value)
-{
-    (void)self;
-    (void)name;
-    (void)value;
-}
-
 /* The session calls none of the other callbacks of COPY after this refusal. */
 static bool copy_begin(void *self, bool in, bool binary, size_t column_count)
 {
@@ -286,7 +279,6 @@ struct sql_client sql_http_response_client(struct sql_http_response *r)
         .is_last_result_cut = is_last_result_cut,
         .complete = complete,
         .report = report,
-        .parameter = parameter,
         .copy_begin = copy_begin,
     };
 }

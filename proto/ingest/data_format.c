@@ -8,20 +8,10 @@
 
 enum { SAMPLE_SIZE = 64 * LIMIT_KIB };
 
-static bool take(struct bytes *text, const char *prefix)
-{
-    size_t size = strlen(prefix);
-    if (text->size < size || memcmp(text->data, prefix, size) != 0) {
-        return false;
-    }
-    *text = bytes_of(text->data + size, text->size - size);
-    return true;
-}
-
 static bool take_token(struct bytes *text, const char *token)
 {
     *text = ascii_trim(*text, ascii_is_space);
-    return take(text, token);
+    return bytes_take_prefix(text, token);
 }
 
 /* Skips leading comments. JSON allows none, but the JSON parser explains that better than the CSV
@@ -30,10 +20,10 @@ static void skip_comments(struct bytes *text)
 {
     for (;;) {
         bool is_block = take_token(text, "/*");
-        if (!is_block && !take(text, "//") && !take(text, "#")) {
+        if (!is_block && !bytes_take_prefix(text, "//") && !bytes_take_prefix(text, "#")) {
             return;
         }
-        while (text->size > 0 && !take(text, is_block ? "*/" : "\n")) {
+        while (text->size > 0 && !bytes_take_prefix(text, is_block ? "*/" : "\n")) {
             *text = bytes_of(text->data + 1, text->size - 1);
         }
     }
@@ -43,7 +33,7 @@ static void skip_comments(struct bytes *text)
  * "[time],[value]". */
 static bool is_json(struct bytes text)
 {
-    (void)take(&text, "\xef\xbb\xbf");
+    (void)bytes_take_prefix(&text, "\xef\xbb\xbf");
     skip_comments(&text);
     if (take_token(&text, "[") && take_token(&text, "]")) {
         return text.size == 0;
@@ -80,13 +70,13 @@ enum data_format data_format_guess(struct bytes start)
     struct bytes rest = text;
     /* In Parquet, the magic number is followed by a Thrift struct that begins with 0x15: a page
      * header, or the footer of a file without rows. */
-    if (take(&rest, "PAR1\x15")) {
+    if (bytes_take_prefix(&rest, "PAR1\x15")) {
         return DATA_FORMAT_PARQUET;
     }
-    if (take(&rest, "\x1f\x8b")) {
+    if (bytes_take_prefix(&rest, "\x1f\x8b")) {
         return DATA_FORMAT_GZIP;
     }
-    if (take(&rest, "\xff\xfe") || take(&rest, "\xfe\xff")) {
+    if (bytes_take_prefix(&rest, "\xff\xfe") || bytes_take_prefix(&rest, "\xfe\xff")) {
         return DATA_FORMAT_UTF16;
     }
     if (is_lines(text)) {

@@ -116,11 +116,6 @@ static const char *quoted(struct sql_arena *a, const char *name)
     return sql_keep_buf(a, &text);
 }
 
-static bool is_timestamp(enum sql_type type)
-{
-    return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
-}
-
 static enum influxql_type field_type(enum sql_type type)
 {
     if (sql_type_is_integer(type)) {
@@ -208,10 +203,10 @@ static size_t find_time(const struct influxql_measurement *m)
         const struct influxql_column *column = m->columns.items[i];
         enum sql_type type = column->sql_type;
         if (strcmp(column->name, "time") == 0 &&
-            (is_timestamp(type) || sql_type_is_integer(type) || type == SQL_DATE)) {
+            (sql_type_is_timestamp(type) || sql_type_is_integer(type) || type == SQL_DATE)) {
             return i;
         }
-        found = found == SIZE_MAX && is_timestamp(type) ? i : found;
+        found = found == SIZE_MAX && sql_type_is_timestamp(type) ? i : found;
     }
     return found;
 }
@@ -233,7 +228,7 @@ static struct influxql_measurement *describe(struct sql_arena *a, const struct t
         m->columns.items[time] = m->columns.items[--m->columns.count];
     }
     influxql_sort_columns(&m->columns);
-    if (m->time != NULL && !is_timestamp(m->time->sql_type)) {
+    if (m->time != NULL && !sql_type_is_timestamp(m->time->sql_type)) {
         int64_t unit = table_traits(t)->is_stored_by_time ? table_time_unit_ns(t) : 0;
         m->unit_ns = unit > 0 ? unit : 1;
         m->unit_ns = m->time->sql_type == SQL_DATE ? SQL_DAY : m->unit_ns;

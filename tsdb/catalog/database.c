@@ -82,11 +82,6 @@ struct setting_change {
     bool resets;
 };
 
-static bool is_text(struct bytes text)
-{
-    return text.size == 0 || (utf8_is_valid(text) && memchr(text.data, 0, text.size) == NULL);
-}
-
 static bool read_setting_change(struct bytes request, struct setting_change *out)
 {
     *out = (struct setting_change){.resets = false};
@@ -95,7 +90,7 @@ static bool read_setting_change(struct bytes request, struct setting_change *out
         wire_to_bytes(PB_DATABASE_SETTING_VALUE, &out->value),
         wire_to_bool(PB_DATABASE_SETTING_RESETS, &out->resets),
     };
-    return WIRE_READ(request, fields) && is_text(out->name) && is_text(out->value) &&
+    return WIRE_READ(request, fields) && utf8_is_text(out->name) && utf8_is_text(out->value) &&
            (out->name.size > 0 || out->resets);
 }
 

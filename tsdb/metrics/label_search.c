@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "base/sorted.h"
 
 enum {
     WORD_BITS = 64,
@@ -74,13 +75,6 @@ static size_t count_visible(const struct label_search *s, const struct label_val
                : seek(v->positions, 0, v->count, s->visible_count);
 }
 
-static int compare_positions(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return x < y ? -1 : x > y;
-}
-
 static void arrange_by_bitmap(struct label_search *s)
 {
     size_t word_count = (s->visible_count / WORD_BITS) + 1;
@@ -105,7 +99,7 @@ static void arrange(struct label_search *s)
         return;
     }
     size_t kept = 0;
-    qsort(s->positions, s->count, sizeof *s->positions, compare_positions);
+    qsort(s->positions, s->count, sizeof *s->positions, sorted_compare_u32);
     for (size_t i = 0; i < s->count; i++) {
         if (kept == 0 || s->positions[kept - 1] != s->positions[i]) {
             s->positions[kept++] = s->positions[i];

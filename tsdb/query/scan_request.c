@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/sorted.h"
 
 void scan_request_deinit(struct scan_request *r)
 {
@@ -83,11 +84,6 @@ static enum err_code add_columns(struct scan_request *r, const struct tsdb_query
 
 /* --- filters --- */
 
-static int compare_values(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
-}
-
 static enum err_code add_value(struct scan_request *r, struct scan_filter *filter,
                                struct bytes text, struct err *e)
 {
@@ -116,7 +112,7 @@ enum err_code scan_request_add_tag_filter(struct scan_request *r,
         code = add_value(r, filter, wanted->any_of[i], e);
     }
     if (code == ERR_OK) {
-        qsort(filter->any_of, filter->count, sizeof *filter->any_of, compare_values);
+        qsort(filter->any_of, filter->count, sizeof *filter->any_of, sorted_compare_bytes);
     }
     return code;
 }
@@ -374,7 +370,7 @@ bool scan_request_matches(const struct scan_request *r, const struct series *s)
             return false;
         }
         if (set &&
-            bsearch(&value, f->any_of, f->count, sizeof *f->any_of, compare_values) == NULL) {
+            bsearch(&value, f->any_of, f->count, sizeof *f->any_of, sorted_compare_bytes) == NULL) {
             return false;
         }
     }

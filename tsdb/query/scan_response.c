@@ -65,20 +65,11 @@ static void put_series(struct buf *b, const struct scan_batch *batch, struct byt
     wire_end(b, mark);
 }
 
-static size_t varint_size(uint64_t v)
-{
-    size_t size = 1;
-    for (; v >= 0x80; v >>= 7) {
-        size++;
-    }
-    return size;
-}
-
 static void put_series_of_row(struct buf *b, const uint32_t *positions, size_t row_count)
 {
     size_t size = 0;
     for (size_t i = 0; i < row_count; i++) {
-        size += varint_size(positions[i]);
+        size += bytes_varint_size(positions[i]);
     }
     wire_put_tag(b, PB_SCAN_RESPONSE_SERIES_OF_ROW, WIRE_BYTES);
     buf_put_varint(b, size);

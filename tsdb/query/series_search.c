@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/sorted.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -34,19 +35,12 @@ static size_t count_tagged(const struct scan_request *r, const struct scan_filte
     return count;
 }
 
-static int compare_positions(const void *a, const void *b)
-{
-    uint32_t x = *(const uint32_t *)a;
-    uint32_t y = *(const uint32_t *)b;
-    return x < y ? -1 : x > y;
-}
-
 /* Sorts the candidates from oldest to newest and removes duplicates. A filter may repeat a value,
  * and a series may have had a value twice. */
 static void arrange(struct series_search *x)
 {
     size_t count = 0;
-    qsort(x->found, x->end, sizeof *x->found, compare_positions);
+    qsort(x->found, x->end, sizeof *x->found, sorted_compare_u32);
     for (size_t i = 0; i < x->end; i++) {
         if (count == 0 || x->found[count - 1] != x->found[i]) {
             x->found[count++] = x->found[i];

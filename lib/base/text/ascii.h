@@ -68,4 +68,15 @@ bool ascii_starts_with(struct bytes text, const char *prefix);
  * unchanged. */
 bool ascii_read_bool(struct bytes text, bool *out);
 
+/* Whether the text is not empty, and has only printable characters other than the space. */
+static inline bool ascii_is_visible(struct bytes text)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        if (text.data[i] <= ' ' || text.data[i] > '~') {
+            return false;
+        }
+    }
+    return text.size > 0;
+}
+
 #endif

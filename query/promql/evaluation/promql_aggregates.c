@@ -14,13 +14,6 @@ static const struct promql_node *input_of(const struct promql_task *t)
     return promql_arg(t->node, t->node->args.count - 1);
 }
 
-static struct bytes group_of(struct promql_task *t, struct bytes labels)
-{
-    const struct promql_node *n = t->node;
-    labels = promql_labels_filter(t->scratch, labels, n->labels, n->keeps_labels);
-    return n->keeps_labels ? labels : promql_labels_drop_name(t->scratch, labels);
-}
-
 /* --- sum, avg, min, max, count, group, stddev and stdvar --- */
 
 /* Returns the accumulators of a group for 'steps'. A group is a struct promql_strip of them. */
@@ -40,7 +33,7 @@ static void fold_series(void *grouping, const struct promql_series *s)
     struct grouping *g = grouping;
     struct promql_task *t = g->task;
     struct promql_steps steps = promql_steps_of(s, t->grid);
-    struct promql_accumulator *each = group_at(t, g->groups, group_of(t, s->labels), steps);
+    struct promql_accumulator *each = group_at(t, g->groups, promql_group_of(t, s->labels), steps);
     if (s->histograms == NULL) {
         promql_accumulate_floats((enum promql_statistic)t->node->function->variant, each, s);
         return;
@@ -94,7 +87,7 @@ static void count_series(void *grouping, const struct promql_series *s)
     struct grouping *g = grouping;
     struct promql_task *t = g->task;
     struct bytes name = promql_arg(t->node, 0)->text;
-    struct bytes labels = group_of(t, s->labels);
+    struct bytes labels = promql_group_of(t, s->labels);
     bool is_dropped = !t->node->keeps_labels && promql_names_have(t->node->labels, name);
     size_t first = promql_steps_of(s, t->grid).first;
     struct promql_series *out = NULL;
@@ -144,7 +137,7 @@ static struct promql_map collect_groups(struct promql_task *t)
             promql_note(t, PROMQL_INFO, input_of(t), "ignored histogram in %s aggregation",
                         t->node->function->name);
         }
-        struct promql_entry *group = promql_map_put(&groups, group_of(t, s->labels));
+        struct promql_entry *group = promql_map_put(&groups, promql_group_of(t, s->labels));
         if (group->value == NULL) {
             group->value = sql_new(t->arena, 1, sizeof(struct sql_list));
         }

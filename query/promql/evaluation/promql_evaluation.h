@@ -303,4 +303,12 @@ struct promql_sample promql_apply(struct promql_task *t, struct promql_sample le
 /* Returns the string argument 'n'. Fails unless it is a valid label name. */
 struct bytes promql_label_name(struct promql_task *t, const struct promql_node *n);
 
+/* The labels by which the task's node groups or matches a series: by, without, on or ignoring. */
+static inline struct bytes promql_group_of(struct promql_task *t, struct bytes labels)
+{
+    const struct promql_node *n = t->node;
+    labels = promql_labels_filter(t->scratch, labels, n->labels, n->keeps_labels);
+    return n->keeps_labels ? labels : promql_labels_drop_name(t->scratch, labels);
+}
+
 #endif

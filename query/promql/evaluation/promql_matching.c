@@ -18,17 +18,10 @@ struct matcher {
     const struct promql_entry **ambiguous;
 };
 
-static struct bytes key_of(struct promql_task *t, struct bytes labels)
-{
-    const struct promql_node *n = t->node;
-    labels = promql_labels_filter(t->scratch, labels, n->labels, n->keeps_labels);
-    return n->keeps_labels ? labels : promql_labels_drop_name(t->scratch, labels);
-}
-
 static struct promql_entry *put_group(struct matcher *m, struct bytes labels)
 {
     struct promql_task *t = m->task;
-    struct promql_entry *entry = promql_map_put(&m->groups, key_of(t, labels));
+    struct promql_entry *entry = promql_map_put(&m->groups, promql_group_of(t, labels));
     if (entry->value == NULL) {
         entry->value = sql_new(t->arena, 1, sizeof(struct group));
     }
@@ -66,7 +59,7 @@ static void filter_series(void *matcher, const struct promql_series *s)
 {
     struct matcher *m = matcher;
     struct promql_task *t = m->task;
-    const struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
+    const struct group *g = promql_map_get(&m->groups, promql_group_of(t, s->labels));
     bool needs_match = t->node->op->name[0] == 'a';
     struct promql_steps steps = promql_steps_of(s, t->grid);
     struct promql_series *out = promql_begin(t, s->labels, steps);
@@ -195,7 +188,7 @@ static void join_series(void *matcher, const struct promql_series *s)
             refuse_ambiguous(m, first + i);
         }
     }
-    struct group *g = promql_map_get(&m->groups, key_of(t, s->labels));
+    struct group *g = promql_map_get(&m->groups, promql_group_of(t, s->labels));
     if (g == NULL) {
         return;
     }

@@ -2,6 +2,7 @@
 /* Parses and applies the label matchers of a selector. */
 #include <stdlib.h>
 
+#include "base/sorted.h"
 #include "base/utf8.h"
 #include "promql/syntax/promql_syntax.h"
 #include "sql/functions/text/sql_regex.h"
@@ -17,11 +18,6 @@ struct sql_regex *promql_regex(struct sql_context *c, struct bytes pattern)
         promql_leave(c);
     }
     return r;
-}
-
-static int compare_values(const void *a, const void *b)
-{
-    return bytes_compare(*(const struct bytes *)a, *(const struct bytes *)b);
 }
 
 static bool is_special(uint8_t c)
@@ -58,7 +54,7 @@ static bool read_alternatives(struct sql_arena *a, struct promql_matcher *m, str
         *text++ = c;
         values[count - 1].size++;
     }
-    qsort(values, count, sizeof *values, compare_values);
+    qsort(values, count, sizeof *values, sorted_compare_bytes);
     m->values = values;
     m->value_count = 1;
     for (size_t i = 1; i < count; i++) {
@@ -110,7 +106,8 @@ bool promql_matches(const struct promql_matcher *m, struct bytes value)
     if (m->pattern != NULL) {
         found = sql_regex_test(m->pattern, value.size > 0 ? value : bytes_str(""));
     } else if (m->value_count > 0) {
-        found = bsearch(&value, m->values, m->value_count, sizeof value, compare_values) != NULL;
+        found =
+            bsearch(&value, m->values, m->value_count, sizeof value, sorted_compare_bytes) != NULL;
     } else if (found && m->prefix.size > 0) {
         found = memcmp(value.data, m->prefix.data, m->prefix.size) == 0;
     }

@@ -71,10 +71,10 @@ static enum err_code judge(const struct need *n, struct err *e)
                                            bytes_str(n->table), e);
 }
 
-static bool is_same(const void *need, struct bytes other)
+static bool is_same(const void *need, const void *other)
 {
     const struct need *a = need;
-    const struct need *b = (const void *)other.data;
+    const struct need *b = other;
     return a->action == b->action && a->rights == b->rights &&
            strcmp(a->database, b->database) == 0 && strcmp(a->table, b->table) == 0;
 }
@@ -85,7 +85,7 @@ static bool check(struct sql_context *c, const struct need *n)
     if (judge(n, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }
-    if (sql_find_deferred(c, free_need, is_same, bytes_of(n, sizeof *n)) == NULL) {
+    if (sql_find_deferred(c, free_need, is_same, n) == NULL) {
         sql_defer(c, free_need, mem_dup(n, sizeof *n));
     }
     return true;
@@ -126,17 +126,14 @@ bool sql_need_scan(struct sql_context *c, const char *database, const char *tabl
     return sql_need_rights(c, own ? c->target_rights : ACCESS_SELECT, database, table);
 }
 
-static bool is_denied(const void *need, struct bytes context)
+static bool is_denied(const void *need, const void *context)
 {
-    void *c = NULL;
-    memcpy((void *)&c, context.data, sizeof c);
-    return !check(c, need);
+    return !check(*(struct sql_context *const *)context, need);
 }
 
 bool sql_rights_recheck(struct sql_context *c, const struct sql_context *earlier)
 {
-    const struct bytes context = bytes_of((const void *)&c, sizeof(void *));
-    return sql_find_deferred(earlier, free_need, is_denied, context) == NULL;
+    return sql_find_deferred(earlier, free_need, is_denied, &c) == NULL;
 }
 
 /* --- the scan of UPDATE and DELETE --- */

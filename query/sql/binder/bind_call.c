@@ -50,11 +50,6 @@ static bool calls_equal(const struct sql_plan_call *a, const struct sql_plan_cal
     return equal && (a->call->traits & SQL_HAS_VOLATILE) == 0;
 }
 
-static void add_traits(void *context, struct sql_expr **e)
-{
-    *(unsigned *)context |= (*e)->traits;
-}
-
 static void check_placement(struct sql_binder *b, const struct sql_block *block,
                             struct sql_plan_call *call, enum sql_trait kind)
 {
@@ -63,7 +58,7 @@ static void check_placement(struct sql_binder *b, const struct sql_block *block,
         kind == SQL_HAS_AGGREGATE ? SQLSTATE_GROUPING_ERROR : SQLSTATE_WINDOWING_ERROR;
     uint32_t position = call->call->position;
     unsigned inside = 0;
-    sql_call_visit(call, add_traits, &inside);
+    sql_call_visit(call, sql_add_traits, &inside);
     if (kind == SQL_HAS_AGGREGATE && (inside & (SQL_HAS_OUTER | SQL_HAS_COLUMN)) == SQL_HAS_OUTER) {
         sql_fail_at(b->context, position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "an aggregate over the columns of an outer query is not supported");

@@ -7,12 +7,6 @@
 
 enum { PERCENTAGE, SEED, FIRST_FIELD }; /* the arguments of is_sampled() */
 
-static uint64_t mix(uint64_t word)
-{
-    struct random r = random_seeded(word);
-    return random_u64(&r);
-}
-
 static bool is_sampled(struct sql_call *call)
 {
     double percentage = call->nulls[PERCENTAGE] == 0 ? call->args[PERCENTAGE].real : -1;
@@ -26,7 +20,8 @@ static bool is_sampled(struct sql_call *call)
     }
     uint64_t hash = 0;
     for (size_t i = SEED; i < call->count; i++) {
-        hash = mix(hash + (call->nulls[i] != 0 ? 1 : sql_hash(call->types[i], call->args[i])));
+        hash =
+            random_mix(hash + (call->nulls[i] != 0 ? 1 : sql_hash(call->types[i], call->args[i])));
     }
     return sql_return_integer(call, (double)(hash >> 11) * 0x1p-53 < percentage / 100);
 }

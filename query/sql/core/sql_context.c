@@ -41,10 +41,10 @@ void sql_defer(struct sql_context *c, void (*release)(void *object), void *objec
 }
 
 void *sql_find_deferred(const struct sql_context *c, void (*release)(void *object),
-                        bool (*matches)(const void *object, struct bytes key), struct bytes key)
+                        bool (*matches)(const void *object, const void *key), const void *key)
 {
     for (const struct sql_cleanup *at = c->cleanups; at != NULL; at = at->next) {
-        if (at->release == release && matches(at->object, key)) {
+        if (at->release == release && (matches == NULL || matches(at->object, key))) {
             return at->object;
         }
     }

@@ -207,9 +207,10 @@ void sql_context_init(struct sql_context *c, const struct sql_settings *settings
 void sql_context_deinit(struct sql_context *c);
 /* Calls release(object) when the context ends. */
 void sql_defer(struct sql_context *c, void (*release)(void *object), void *object);
-/* The newest deferred object with that release function for which matches() holds, or NULL. */
+/* The newest deferred object with that release function for which matches() holds, or NULL.
+ * Without 'matches', every such object matches. */
 void *sql_find_deferred(const struct sql_context *c, void (*release)(void *object),
-                        bool (*matches)(const void *object, struct bytes key), struct bytes key);
+                        bool (*matches)(const void *object, const void *key), const void *key);
 
 /* --- errors. The functions that set an error return false. --- */
 

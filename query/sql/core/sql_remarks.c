@@ -19,16 +19,9 @@ static void release(void *remarks)
     mem_free(remarks);
 }
 
-static bool is_any(const void *object, struct bytes key)
-{
-    (void)object;
-    (void)key;
-    return true;
-}
-
 static struct remarks *remarks_of(const struct sql_context *c)
 {
-    return sql_find_deferred(c, release, is_any, (struct bytes){0});
+    return sql_find_deferred(c, release, NULL, NULL);
 }
 
 void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf *text)

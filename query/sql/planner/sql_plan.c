@@ -353,7 +353,7 @@ void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *contex
     }
 }
 
-static void add_traits(void *traits, struct sql_expr **e)
+void sql_add_traits(void *traits, struct sql_expr **e)
 {
     *(unsigned *)traits |= (*e)->traits;
 }
@@ -361,7 +361,7 @@ static void add_traits(void *traits, struct sql_expr **e)
 unsigned sql_plan_traits(struct sql_plan *plan)
 {
     unsigned traits = 0;
-    sql_plan_visit(plan, add_traits, &traits);
+    sql_plan_visit(plan, sql_add_traits, &traits);
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         traits |= ((const struct sql_plan_call *)plan->calls.items[i])->call->traits;
     }

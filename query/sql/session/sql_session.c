@@ -299,7 +299,7 @@ bool sql_request_end(struct sql_request *r)
         sql_usage_end(s->backend.usage);
     }
     sql_session_follow_node(s);
-    if (s->variables_reported != s->variables_applied) {
+    if (s->client.parameter != NULL && s->variables_reported != s->variables_applied) {
         s->variables_reported = s->variables_applied;
         sql_variables_report(s->variables, s->client.parameter, s->client.self);
     }

@@ -66,7 +66,8 @@ struct sql_client {
     /* CommandComplete. 'tag' NULL: EmptyQueryResponse. */
     void (*complete)(void *self, const char *tag);
     void (*report)(void *self, const struct sql_report *report);
-    /* ParameterStatus: for all reported settings in sql_session_open(), later for changed ones. */
+    /* ParameterStatus: for all reported settings in sql_session_open(), later for changed ones.
+     * May be NULL. */
     void (*parameter)(void *self, const char *name, const char *value);
 
     /* These three are for pipelines (safety-rules.md L9), and may all be NULL. is_pipelining()

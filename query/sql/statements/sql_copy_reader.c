@@ -135,11 +135,6 @@ static enum outcome read_text(struct sql_copy_reader *r)
 
 /* --- binary --- */
 
-static uint32_t big_endian(const uint8_t *at)
-{
-    return __builtin_bswap32(bytes_get_u32(at));
-}
-
 static enum outcome read_binary_header(struct sql_copy_reader *r, struct bytes rest)
 {
     size_t known = rest.size < sizeof SQL_COPY_SIGNATURE ? rest.size : sizeof SQL_COPY_SIGNATURE;
@@ -149,10 +144,10 @@ static enum outcome read_binary_header(struct sql_copy_reader *r, struct bytes r
     if (rest.size < BINARY_HEADER_SIZE) {
         return INCOMPLETE;
     }
-    if (big_endian(rest.data + sizeof SQL_COPY_SIGNATURE) >> 16 != 0) {
+    if (bytes_get_u32_big_endian(rest.data + sizeof SQL_COPY_SIGNATURE) >> 16 != 0) {
         return malformed(r, "unrecognized critical flags in COPY file header");
     }
-    size_t extension_size = big_endian(rest.data + BINARY_HEADER_SIZE - 4);
+    size_t extension_size = bytes_get_u32_big_endian(rest.data + BINARY_HEADER_SIZE - 4);
     if (extension_size > rest.size - BINARY_HEADER_SIZE) {
         return INCOMPLETE;
     }
@@ -187,7 +182,7 @@ static enum outcome read_binary(struct sql_copy_reader *r)
         if (rest.size - at < 4) {
             return INCOMPLETE;
         }
-        uint32_t size = big_endian(rest.data + at);
+        uint32_t size = bytes_get_u32_big_endian(rest.data + at);
         bool null = size == UINT32_MAX;
         if (null) {
             size = 0;

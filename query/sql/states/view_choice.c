@@ -267,16 +267,11 @@ static const char *judge_state_view(struct choice *c, const struct table *view)
 
 /* --- a query on the table --- */
 
-static void add_traits(void *traits, struct sql_expr **e)
-{
-    *(unsigned *)traits |= (*e)->traits;
-}
-
 /* Returns why no view with stored aggregate states can answer the query, or NULL. */
 static const char *judge_query(struct choice *c)
 {
     unsigned traits = 0;
-    sql_table_groups_visit(&c->query, add_traits, &traits);
+    sql_table_groups_visit(&c->query, sql_add_traits, &traits);
     if (c->program->is_volatile || (traits & SQL_HAS_SUBQUERY) != 0) {
         return "the query has a subquery or a volatile function";
     }

@@ -61,9 +61,9 @@ struct stock {
     struct sql_drawn values;
 };
 
-static bool is_stock_of(const void *stock, struct bytes oid)
+static bool is_stock_of(const void *stock, const void *oid)
 {
-    return memcmp(&((const struct stock *)stock)->oid, oid.data, oid.size) == 0;
+    return ((const struct stock *)stock)->oid == *(const int64_t *)oid;
 }
 
 static void free_stock(void *stock)
@@ -73,7 +73,7 @@ static void free_stock(void *stock)
 
 static struct stock *stock_of(struct sql_context *c, int64_t oid)
 {
-    struct stock *s = sql_find_deferred(c, free_stock, is_stock_of, bytes_of(&oid, sizeof oid));
+    struct stock *s = sql_find_deferred(c, free_stock, is_stock_of, &oid);
     if (s == NULL) {
         s = mem_zalloc(sizeof *s);
         s->oid = oid;

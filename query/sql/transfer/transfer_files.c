@@ -96,13 +96,6 @@ static void release_store(void *store)
     object_store_close(store);
 }
 
-static bool is_any(const void *object, struct bytes key)
-{
-    (void)object;
-    (void)key;
-    return true;
-}
-
 /* All URLs of a statement share one store, and so one connection. */
 static bool open_store(struct sql_execution *x, struct confined_dir *out)
 {
@@ -114,7 +107,7 @@ static bool open_store(struct sql_execution *x, struct confined_dir *out)
                              "export' and 'tidemark import'.");
         return false;
     }
-    out->store = sql_find_deferred(x->context, release_store, is_any, bytes_str(""));
+    out->store = sql_find_deferred(x->context, release_store, NULL, NULL);
     if (out->store == NULL) {
         out->store = buckets->open(buckets);
         sql_defer(x->context, release_store, out->store);

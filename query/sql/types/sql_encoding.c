@@ -154,11 +154,6 @@ enum err_code sql_encoding_convert(const struct sql_encoding *encoding,
 
 /* --- binary forms --- */
 
-static uint32_t big_endian(const uint8_t *at)
-{
-    return __builtin_bswap32(bytes_get_u32(at));
-}
-
 /* Converts the items of a binary array or record. Each is preceded by its size, and in a record
  * also by its type OID. */
 static enum err_code convert_items(const struct sql_encoding *encoding,
@@ -169,9 +164,9 @@ static enum err_code convert_items(const struct sql_encoding *encoding,
     size_t head_size = is_record ? 8 : 4;
     enum err_code code = ERR_OK;
     while (in->size >= head_size && code == ERR_OK) {
-        enum sql_type item =
-            is_record ? sql_type_of_oid(big_endian(in->data)) : sql_type_element(type);
-        uint32_t size = big_endian(in->data + head_size - 4);
+        enum sql_type item = is_record ? sql_type_of_oid(bytes_get_u32_big_endian(in->data))
+                                       : sql_type_element(type);
+        uint32_t size = bytes_get_u32_big_endian(in->data + head_size - 4);
         if (size != UINT32_MAX && size > in->size - head_size) {
             break;
         }

@@ -45,11 +45,6 @@ int64_t sql_json_member_count(struct bytes value)
     return count;
 }
 
-static bool has_byte(struct bytes text, uint8_t c)
-{
-    return memchr(text.data, c, text.size) != NULL;
-}
-
 /* --- the normal form --- */
 
 struct member {
@@ -61,7 +56,7 @@ static void put_normal(struct sql_arena *scratch, struct bytes value, struct buf
 
 static struct bytes characters_of(struct sql_arena *scratch, struct bytes string)
 {
-    if (!has_byte(string, '\\')) {
+    if (!bytes_has(string, '\\')) {
         return bytes_of(string.data + 1, string.size - 2);
     }
     struct buf text = {0};
@@ -74,8 +69,8 @@ static struct bytes characters_of(struct sql_arena *scratch, struct bytes string
 static void put_number(struct sql_arena *scratch, struct bytes number, struct buf *out)
 {
     bool may_be_minus_zero = number.data[0] == '-' && number.data[1] == '0';
-    if (may_be_minus_zero || number.size > SQL_LIMIT_NUMERIC_DIGITS || has_byte(number, 'e') ||
-        has_byte(number, 'E')) {
+    if (may_be_minus_zero || number.size > SQL_LIMIT_NUMERIC_DIGITS || bytes_has(number, 'e') ||
+        bytes_has(number, 'E')) {
         sql_numeric_print(sql_numeric_parse(scratch, number), out);
     } else {
         buf_put_bytes(out, number);
@@ -147,7 +142,7 @@ static void put_normal(struct sql_arena *scratch, struct bytes value, struct buf
         put_array(scratch, value, out);
     } else if (kind == SQL_JSON_NUMBER) {
         put_number(scratch, value, out);
-    } else if (kind == SQL_JSON_STRING && has_byte(value, '\\')) {
+    } else if (kind == SQL_JSON_STRING && bytes_has(value, '\\')) {
         json_text_put_with(out, characters_of(scratch, value), JSON_ESCAPES_POSTGRES);
     } else {
         buf_put_bytes(out, value);
@@ -178,7 +173,7 @@ static int sign_of(int64_t difference)
 
 static struct bytes without_trailing_zeros(struct bytes number)
 {
-    if (has_byte(number, '.')) {
+    if (bytes_has(number, '.')) {
         while (number.data[number.size - 1] == '0') {
             number.size--;
         }
@@ -208,7 +203,7 @@ static int compare_numbers(struct bytes a, struct bytes b)
 
 static int compare_strings(struct bytes a, struct bytes b)
 {
-    if (!has_byte(a, '\\') && !has_byte(b, '\\')) {
+    if (!bytes_has(a, '\\') && !bytes_has(b, '\\')) {
         return sign_of(
             bytes_compare(bytes_of(a.data + 1, a.size - 2), bytes_of(b.data + 1, b.size - 2)));
     }

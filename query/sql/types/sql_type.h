@@ -88,6 +88,11 @@ enum sql_storage {
     SQL_AS_ARRAY
 };
 
+static inline bool sql_type_is_timestamp(enum sql_type type)
+{
+    return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
+}
+
 static inline bool sql_type_is_integer(enum sql_type type)
 {
     return type >= SQL_INT2 && type <= SQL_INT8;

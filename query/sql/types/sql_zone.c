@@ -171,14 +171,14 @@ static void release_zone(void *zone)
     time_zone_close(zone);
 }
 
-static bool zone_has_name(const void *zone, struct bytes name)
+static bool zone_has_name(const void *zone, const void *name)
 {
-    return ascii_is_word(name, time_zone_name(zone));
+    return ascii_is_word(*(const struct bytes *)name, time_zone_name(zone));
 }
 
 const struct time_zone *sql_zone_find(struct sql_context *c, struct bytes name)
 {
-    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, name);
+    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, &name);
     if (zone != NULL) {
         return zone;
     }
@@ -216,7 +216,8 @@ struct time_zone *sql_zone_open_for_session(struct sql_context *c, const char *n
 
 const struct time_zone *sql_zone_find_for_session(struct sql_context *c, const char *name)
 {
-    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, bytes_str(name));
+    const struct bytes key = bytes_str(name);
+    struct time_zone *zone = sql_find_deferred(c, release_zone, zone_has_name, &key);
     if (zone == NULL) {
         zone = sql_zone_open_for_session(c, name, NULL);
         if (zone != NULL) {

@@ -45,16 +45,9 @@ static void release_file(void *object)
     mem_free(object);
 }
 
-static bool is_any(const void *object, struct bytes key)
-{
-    (void)object;
-    (void)key;
-    return true;
-}
-
 static struct spill_file *join_file(struct sql_context *c)
 {
-    struct spill_file *f = sql_find_deferred(c, release_file, is_any, (struct bytes){0});
+    struct spill_file *f = sql_find_deferred(c, release_file, NULL, NULL);
     if (f == NULL) {
         f = mem_zalloc(sizeof *f);
         f->context = c;

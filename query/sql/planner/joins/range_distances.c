@@ -20,11 +20,6 @@ static bool is_number(enum sql_type type)
     return type >= SQL_INT2 && type <= SQL_FLOAT8;
 }
 
-static bool is_timestamp(enum sql_type type)
-{
-    return type == SQL_TIMESTAMP || type == SQL_TIMESTAMPTZ;
-}
-
 /* --- the function --- */
 
 /* An interval gives its seconds. */
@@ -41,13 +36,14 @@ static double real_of(enum sql_type type, union sql_value value)
 
 static sql_wide whole_step(enum sql_type type, double step)
 {
-    double units = is_timestamp(type) ? (step * (double)SQL_SECOND) + time_margin_ns : step;
+    double units =
+        sql_type_is_timestamp(type) ? (step * (double)SQL_SECOND) + time_margin_ns : step;
     return (sql_wide)floor(isnan(units) ? step_max : fmax(-step_max, fmin(units, step_max)));
 }
 
 static int64_t add_whole(enum sql_type type, int64_t value, sql_wide step)
 {
-    if (is_timestamp(type)) {
+    if (sql_type_is_timestamp(type)) {
         return sql_time_is_finite(value) ? sql_time_clamp(sql_time_nanos(value) + step) : value;
     }
     sql_wide sum = value + step;
@@ -120,7 +116,7 @@ static const struct sql_expr *difference_in(const struct sql_expr *e)
         return NULL;
     }
     enum sql_type type = sql_expr_at(e->args, 0)->type;
-    bool is_known = is_number(type) || is_timestamp(type) || type == SQL_DATE;
+    bool is_known = is_number(type) || sql_type_is_timestamp(type) || type == SQL_DATE;
     return is_known && type == sql_expr_at(e->args, 1)->type ? e : NULL;
 }
 
