@@ -132,7 +132,6 @@ static void free_call(struct grpc_call *call)
     if (call->server != NULL) {
         leave_server(call);
     }
-    buf_deinit(&call->scratch);
     buf_deinit(&call->status_message);
     buf_deinit(&call->trailers);
     mem_free(call);
@@ -507,20 +506,6 @@ void grpc_call_send(struct grpc_call *call, struct bytes message)
     struct buf body = {0};
     buf_put_bytes(&body, message);
     queue_message(call, &body);
-}
-
-uint8_t *grpc_call_send_space(struct grpc_call *call, size_t size)
-{
-    if (!grpc_call_is_cancelled(call)) {
-        struct buf body = {0};
-        uint8_t *space = buf_extend(&body, size);
-        queue_message(call, &body);
-        if (!grpc_call_is_cancelled(call)) {
-            return space;
-        }
-    }
-    buf_reset(&call->scratch);
-    return buf_extend(&call->scratch, size);
 }
 
 bool grpc_call_writable(struct grpc_call *call)

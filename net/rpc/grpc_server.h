@@ -178,9 +178,6 @@ struct bytes grpc_call_keep(struct grpc_call *call, struct buf *owner);
 void grpc_call_send(struct grpc_call *call, struct bytes message);
 /* Like grpc_call_send(), without a copy: takes the memory of 'message' and leaves it empty. */
 void grpc_call_send_take(struct grpc_call *call, struct buf *message);
-/* Queues a message of 'size' bytes and returns its buffer. The caller must fill it before control
- * returns to the loop. */
-uint8_t *grpc_call_send_space(struct grpc_call *call, size_t size);
 /* Whether a streaming handler may keep sending. After false, drained() follows, unless the call is
  * or gets cancelled. */
 bool grpc_call_writable(struct grpc_call *call);

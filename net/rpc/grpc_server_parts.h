@@ -73,10 +73,9 @@ struct grpc_call {
     char peer[NET_ADDRESS_TEXT_SIZE];
 
     struct out_queue out;
-    size_t out_size;    /* bytes in 'out', including length prefixes */
-    size_t out_offset;  /* bytes of the first queued message that are already sent */
-    uint64_t taken_ms;  /* when output was last sent, or began to wait */
-    struct buf scratch; /* dummy buffer for grpc_call_send_space() after a cancellation */
+    size_t out_size;   /* bytes in 'out', including length prefixes */
+    size_t out_offset; /* bytes of the first queued message that are already sent */
+    uint64_t taken_ms; /* when output was last sent, or began to wait */
 
     enum grpc_status status;   /* valid in CALL_ENDED */
     struct buf status_message; /* percent-encoded */

@@ -281,16 +281,6 @@ enum err_code control_add_era(struct control *c, const struct control_era *era, 
     return ERR_OK;
 }
 
-const struct control_era *control_era_at(const struct control *c, uint64_t index)
-{
-    for (size_t i = c->era_count; i-- > 0;) {
-        if (c->eras[i].index_first <= index) {
-            return &c->eras[i];
-        }
-    }
-    return NULL;
-}
-
 enum control_log control_log(const struct control *c)
 {
     return c->era_count > 0 ? c->eras[c->era_count - 1].log : CONTROL_LOG_RAFT;

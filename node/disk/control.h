@@ -89,8 +89,6 @@ void control_close(struct control_file *f); /* NULL is fine */
  * ERR_INVALID: the index or the term decreases. ERR_FULL: call control_forget_eras() first. */
 MUST_CHECK enum err_code control_add_era(struct control *c, const struct control_era *era,
                                          struct err *e);
-/* Returns the era that contains 'index', or NULL if 'index' is before the first era. */
-const struct control_era *control_era_at(const struct control *c, uint64_t index);
 /* The log of the last era; CONTROL_LOG_RAFT when there is none. */
 enum control_log control_log(const struct control *c);
 /* Drops the eras that end at or below 'index', the index of a durable checkpoint. The last era

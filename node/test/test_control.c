@@ -311,24 +311,35 @@ TEST(control, a_power_failure_leaves_the_old_or_the_new_content)
 
 /* --- eras --- */
 
+/* Returns the era that contains 'index', or NULL if 'index' is before the first era. */
+static const struct control_era *era_at(const struct control *c, uint64_t index)
+{
+    for (size_t i = c->era_count; i-- > 0;) {
+        if (c->eras[i].index_first <= index) {
+            return &c->eras[i];
+        }
+    }
+    return NULL;
+}
+
 TEST(control, an_index_belongs_to_the_era_that_began_last_before_it)
 {
     struct control c = fresh();
     struct err e = {0};
     EXPECT_INT(control_log(&c), CONTROL_LOG_RAFT);
-    EXPECT(control_era_at(&c, 1) == NULL);
+    EXPECT(era_at(&c, 1) == NULL);
     static const struct control_era eras[] = {
         {CONTROL_LOG_LOCAL, 5, 0}, {CONTROL_LOG_RAFT, 10, 1}, {CONTROL_LOG_LOCAL, 20, 3}};
     for (size_t i = 0; i < 3; i++) {
         EXPECT_OK(control_add_era(&c, &eras[i], &e));
         EXPECT_INT(control_log(&c), eras[i].log);
     }
-    EXPECT(control_era_at(&c, 4) == NULL);
-    EXPECT_UINT(control_era_at(&c, 5)->index_first, 5);
-    EXPECT_UINT(control_era_at(&c, 9)->index_first, 5);
-    EXPECT_UINT(control_era_at(&c, 10)->index_first, 10);
-    EXPECT_UINT(control_era_at(&c, 19)->index_first, 10);
-    EXPECT_UINT(control_era_at(&c, 1000)->index_first, 20);
+    EXPECT(era_at(&c, 4) == NULL);
+    EXPECT_UINT(era_at(&c, 5)->index_first, 5);
+    EXPECT_UINT(era_at(&c, 9)->index_first, 5);
+    EXPECT_UINT(era_at(&c, 10)->index_first, 10);
+    EXPECT_UINT(era_at(&c, 19)->index_first, 10);
+    EXPECT_UINT(era_at(&c, 1000)->index_first, 20);
 }
 
 TEST(control, an_era_without_a_change_is_replaced)
@@ -341,8 +352,8 @@ TEST(control, an_era_without_a_change_is_replaced)
         EXPECT_OK(control_add_era(&c, &eras[i], &e));
     }
     EXPECT_UINT(c.era_count, 2);
-    EXPECT_INT(control_era_at(&c, 8)->log, CONTROL_LOG_RAFT);
-    EXPECT_UINT(control_era_at(&c, 8)->term_first, 3);
+    EXPECT_INT(era_at(&c, 8)->log, CONTROL_LOG_RAFT);
+    EXPECT_UINT(era_at(&c, 8)->term_first, 3);
 }
 
 TEST(control, index_and_term_of_eras_never_go_back)

@@ -42,12 +42,6 @@ void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned 
     }
 }
 
-void packing_get_bits(const uint8_t *data, uint64_t *values, size_t n, unsigned width)
-{
-    CHECK(width <= WIDTH_MAX);
-    column_loops()->unpack(data, values, n, width, 0);
-}
-
 /* --- planning --- */
 
 static unsigned varint_size(uint64_t v)

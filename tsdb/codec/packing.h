@@ -46,6 +46,5 @@ static inline uint64_t packing_unzigzag(uint64_t v)
 /* Plain bit packing of n values of 'width' bits. 'data' holds packing_bits_size() bytes. */
 size_t packing_bits_size(size_t n, unsigned width);
 void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned width);
-void packing_get_bits(const uint8_t *data, uint64_t *values, size_t n, unsigned width);
 
 #endif

@@ -92,21 +92,6 @@ enum err_code cold_objects_get(const struct cold_place *p, const struct cold_key
                                  : cold_objects_result(code, e);
 }
 
-enum err_code cold_objects_check(const struct cold_place *p, const struct cold_location *l,
-                                 uint64_t part_size, struct err *e)
-{
-    struct buf bytes = {0};
-    uint64_t count = cold_object_count(l, part_size);
-    enum err_code code = ERR_OK;
-    for (uint64_t i = 0; i <= count && code == ERR_OK; i++) {
-        uint64_t number = i < count ? i : COLD_SUMMARY;
-        const struct object_range last = {cold_object_size(l, part_size, number) - 1, 1};
-        code = cold_objects_get(p, &l->key, number, last, &bytes, e);
-    }
-    buf_deinit(&bytes);
-    return code;
-}
-
 enum err_code cold_objects_remove(const struct cold_place *p, const struct cold_key *key,
                                   bool *done, struct err *e)
 {

@@ -38,10 +38,6 @@ MUST_CHECK enum err_code cold_objects_result(enum err_code code, struct err *e);
 MUST_CHECK enum err_code cold_objects_get(const struct cold_place *p, const struct cold_key *key,
                                           uint64_t number, struct object_range range,
                                           struct buf *out, struct err *e);
-/* Whether all objects of a part exist and are long enough. It fetches one byte of each. */
-MUST_CHECK enum err_code cold_objects_check(const struct cold_place *p,
-                                            const struct cold_location *l, uint64_t part_size,
-                                            struct err *e);
 /* Lists the objects below the key and removes up to 16 of them. *done: the listing had no more. */
 MUST_CHECK enum err_code cold_objects_remove(const struct cold_place *p, const struct cold_key *key,
                                              bool *done, struct err *e);

@@ -55,31 +55,6 @@ void metric_histogram_add_bound(struct metric_histogram *h, double bound)
     h->bounds[h->bound_count++] = bound;
 }
 
-static void copy_side(struct metric_buckets *to, const struct metric_buckets *from)
-{
-    for (size_t i = 0; i < from->count; i++) {
-        metric_buckets_add(to, from->items[i].index, from->items[i].count);
-    }
-}
-
-void metric_histogram_copy(struct metric_histogram *to, const struct metric_histogram *from)
-{
-    CHECK(to != from);
-    metric_histogram_reset(to);
-    to->schema = from->schema;
-    to->reset_hint = from->reset_hint;
-    to->is_float = from->is_float;
-    to->count = from->count;
-    to->sum = from->sum;
-    to->zero_threshold = from->zero_threshold;
-    to->zero_count = from->zero_count;
-    copy_side(&to->positive, &from->positive);
-    copy_side(&to->negative, &from->negative);
-    for (size_t i = 0; i < from->bound_count; i++) {
-        metric_histogram_add_bound(to, from->bounds[i]);
-    }
-}
-
 static void reduce_side(struct metric_buckets *b, int32_t steps)
 {
     int64_t width = INT64_C(1) << steps;

@@ -64,7 +64,6 @@ struct metric_histogram {
 void metric_histogram_deinit(struct metric_histogram *h);
 /* Clears the histogram but keeps its arrays. */
 void metric_histogram_reset(struct metric_histogram *h);
-void metric_histogram_copy(struct metric_histogram *to, const struct metric_histogram *from);
 void metric_buckets_add(struct metric_buckets *b, int32_t index, double count);
 void metric_histogram_add_bound(struct metric_histogram *h, double bound);
 /* Lowers the resolution of an exponential histogram to 'schema' by merging adjacent buckets. */

@@ -20,16 +20,14 @@ static void expect_same_side(const struct metric_buckets *a, const struct metric
 static void expect_round_trip(const struct metric_histogram *h)
 {
     struct buf bytes = {0};
-    struct metric_histogram read = {0};
     struct metric_histogram back = {0};
     REQUIRE_OK(metric_histogram_check(h, &err));
     metric_histogram_encode(h, &bytes);
     for (size_t size = 0; size < bytes.size; size++) {
-        EXPECT_ERR(metric_histogram_decode(&read, 0, 0, bytes_of(bytes.data, size), &err),
+        EXPECT_ERR(metric_histogram_decode(&back, 0, 0, bytes_of(bytes.data, size), &err),
                    ERR_INVALID);
     }
-    REQUIRE_OK(metric_histogram_decode(&read, h->count, h->sum, buf_bytes(&bytes), &err));
-    metric_histogram_copy(&back, &read);
+    REQUIRE_OK(metric_histogram_decode(&back, h->count, h->sum, buf_bytes(&bytes), &err));
     EXPECT_INT(back.schema, h->schema);
     EXPECT(back.reset_hint == h->reset_hint);
     EXPECT(back.is_float == h->is_float);
@@ -42,7 +40,6 @@ static void expect_round_trip(const struct metric_histogram *h)
     for (size_t i = 0; i < h->bound_count; i++) {
         EXPECT_MEM(&back.bounds[i], &h->bounds[i], sizeof(double));
     }
-    metric_histogram_deinit(&read);
     metric_histogram_deinit(&back);
     buf_deinit(&bytes);
 }

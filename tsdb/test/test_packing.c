@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "testkit/test.h"
+#include "tsdb/codec/column_loops.h"
 
 enum { N_MAX = LIMIT_BLOCK_ROWS_MAX };
 
@@ -43,7 +44,7 @@ TEST(packing, bits_of_every_width_and_count_come_back)
             data[size] = 0x5a;
             packing_put_bits(data, words, n, width);
             EXPECT_UINT(data[size], 0x5a);
-            packing_get_bits(data, decoded, n, width);
+            column_loops()->unpack(data, decoded, n, width, 0);
             EXPECT(memcmp(decoded, words, n * sizeof words[0]) == 0);
             mem_free(data);
         }

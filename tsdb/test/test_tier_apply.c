@@ -152,6 +152,14 @@ static void claim(struct fixture *f, enum tier_step_kind kind, uint64_t random, 
     take_step(f, (struct tier_step){.kind = kind, .claim = random, .is_periodic = is_periodic});
 }
 
+/* Whether the retired key is released and at least 'claim_count' periodic claims were made since
+ * then (rule O11). */
+static bool has_waited(const struct tier_state *s, const struct tier_retired *r,
+                       uint64_t claim_count)
+{
+    return r->index_released != 0 && s->claim_total - r->claim_total >= claim_count;
+}
+
 TEST(tier_apply, a_key_waits_for_its_release_and_then_for_periodic_claims)
 {
     struct fixture f = open_with_local_part(NULL);
@@ -165,24 +173,35 @@ TEST(tier_apply, a_key_waits_for_its_release_and_then_for_periodic_claims)
     take_step(&f, (struct tier_step){.kind = TIER_STEP_RELEASE, .index = retired - 1});
     claim(&f, TIER_STEP_CLAIM, 10, true);
     REQUIRE_UINT(tier_of(&f)->retired_count, 1);
-    EXPECT(!tier_state_has_waited(tier_of(&f), &tier_of(&f)->retired[0], 0));
+    EXPECT(!has_waited(tier_of(&f), &tier_of(&f)->retired[0], 0));
     take_step(&f, (struct tier_step){.kind = TIER_STEP_RELEASE, .index = retired});
     claim(&f, TIER_STEP_CLAIM, 11, true);
     claim(&f, TIER_STEP_CLAIM, 11, true);
     claim(&f, TIER_STEP_CLAIM, 12, false);
     restart(&f);
-    EXPECT(tier_state_has_waited(tier_of(&f), &tier_of(&f)->retired[0], 1));
-    EXPECT(!tier_state_has_waited(tier_of(&f), &tier_of(&f)->retired[0], 2));
+    EXPECT(has_waited(tier_of(&f), &tier_of(&f)->retired[0], 1));
+    EXPECT(!has_waited(tier_of(&f), &tier_of(&f)->retired[0], 2));
     take_step(&f, step);
     EXPECT_UINT(tier_of(&f)->retired_count, 0);
     fixture_close(&f);
+}
+
+/* Considers only this cluster's own claims. */
+static const struct tier_claim *newest_claim(const struct tier_state *s)
+{
+    for (size_t i = s->claim_count; i-- > 0;) {
+        if (!s->claims[i].is_dismissed) {
+            return &s->claims[i];
+        }
+    }
+    return NULL;
 }
 
 TEST(tier_apply, claims_are_bounded_and_the_newest_and_the_dismissed_ones_stay)
 {
     struct fixture f = fixture_open_tiered(NULL);
     claim(&f, TIER_STEP_DISMISS_CLAIM, 1, false);
-    EXPECT(tier_state_newest_claim(tier_of(&f)) == NULL);
+    EXPECT(newest_claim(tier_of(&f)) == NULL);
     struct buf steps = {0};
     for (uint64_t i = 2; i <= TIER_CLAIMS_MAX + 1; i++) {
         tier_step_put(&steps, &(struct tier_step){.kind = TIER_STEP_CLAIM, .claim = i});
@@ -192,7 +211,7 @@ TEST(tier_apply, claims_are_bounded_and_the_newest_and_the_dismissed_ones_stay)
     const struct tier_state *s = tier_of(&f);
     EXPECT_UINT(s->claim_count, TIER_CLAIMS_MAX);
     EXPECT(tier_state_find_claim(s, 1) != NULL && tier_state_find_claim(s, 2) == NULL);
-    EXPECT_UINT(tier_state_newest_claim(s)->random, TIER_CLAIMS_MAX + 1);
+    EXPECT_UINT(newest_claim(s)->random, TIER_CLAIMS_MAX + 1);
     fixture_close(&f);
 }
 

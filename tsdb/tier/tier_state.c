@@ -117,25 +117,9 @@ const struct tier_claim *tier_state_find_claim(const struct tier_state *s, uint6
     return NULL;
 }
 
-const struct tier_claim *tier_state_newest_claim(const struct tier_state *s)
-{
-    for (size_t i = s->claim_count; i-- > 0;) {
-        if (!s->claims[i].is_dismissed) {
-            return &s->claims[i];
-        }
-    }
-    return NULL;
-}
-
 bool tier_state_is_borrowed(const struct tier_state *s, const struct tier_part *p)
 {
     return p->index < s->index_forked;
-}
-
-bool tier_state_has_waited(const struct tier_state *s, const struct tier_retired *r,
-                           uint64_t claim_count)
-{
-    return r->index_released != 0 && s->claim_total - r->claim_total >= claim_count;
 }
 
 static bool reaches(const struct extents *times, uint64_t table_id, int64_t from, int64_t until)

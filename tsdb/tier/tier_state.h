@@ -117,16 +117,10 @@ const struct tier_part *tier_state_find_key(const struct tier_state *s, const st
 const struct tier_upload *tier_state_find_upload(const struct tier_state *s,
                                                  const struct tier_place *place);
 const struct tier_claim *tier_state_find_claim(const struct tier_state *s, uint64_t random);
-/* Considers only this cluster's own claims. */
-const struct tier_claim *tier_state_newest_claim(const struct tier_state *s);
 
 /* Whether the part's key belongs to a parent cluster (rule O13). Such a key is forgotten instead of
  * being retired. */
 bool tier_state_is_borrowed(const struct tier_state *s, const struct tier_part *p);
-/* Whether the retired key is released and at least 'claim_count' periodic claims were made since
- * then (rule O11). */
-bool tier_state_has_waited(const struct tier_state *s, const struct tier_retired *r,
-                           uint64_t claim_count);
 
 /* Rule O6: whether [from, until] overlaps the table's overall time range in the uploading, cold and
  * thawed parts of a VGroup. If so, a plain write under the dedup rule 'merge' or 'discard' must be

@@ -75,8 +75,9 @@ struct echo_count {
 static inline void echo_count_go(struct grpc_call *call, struct echo_count *count)
 {
     while (count->left > 0 && grpc_call_writable(call)) {
-        uint8_t *space = grpc_call_send_space(call, count->size);
-        memset(space, (int)(count->left & 0xff), count->size);
+        struct buf message = {0};
+        memset(buf_extend(&message, count->size), (int)(count->left & 0xff), count->size);
+        grpc_call_send_take(call, &message);
         count->left--;
         count->server->sent++;
     }

@@ -641,7 +641,7 @@ TEST(grpc_server, reset_by_the_client_cancels_the_call)
     EXPECT(counted >= request.size);
     EXPECT_UINT(echo_stats(&f->echo).input_size, counted);
     EXPECT(bytes_equal(request, bytes_str("the request")));
-    EXPECT(grpc_call_send_space(f->echo.held, 1000) != NULL);
+    grpc_call_send(f->echo.held, bytes_str("dropped"));
     grpc_call_trailer(f->echo.held, "x", "y");
     grpc_call_finish(f->echo.held, GRPC_OK, NULL);
     EXPECT_UINT(f->echo.cancelled, 1);
