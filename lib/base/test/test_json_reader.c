@@ -37,6 +37,12 @@ TEST(json_reader, a_wrong_text_is_refused_with_its_offset)
     size_t offset = 0;
     EXPECT_INT(json_reader_check(bytes_str("[1, x]"), &offset), JSON_SYNTAX);
     EXPECT_UINT(offset, 4);
+    static const char *const wrong_at_x[] = {"-x", "1.x", "1e+x", "\"long enough\\x\"",
+                                             "\"\\u12x4\""};
+    for (size_t i = 0; i < sizeof wrong_at_x / sizeof wrong_at_x[0]; i++) {
+        EXPECT_INT(json_reader_check(bytes_str(wrong_at_x[i]), &offset), JSON_SYNTAX);
+        EXPECT_UINT(offset, strcspn(wrong_at_x[i], "x"));
+    }
 }
 
 static enum json_fault check_nested(size_t depth)

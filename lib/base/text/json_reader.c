@@ -4,7 +4,7 @@
 
 #include <utf8proc.h>
 
-#include "base/text/ascii.h"
+#include "base/text/json_scalars.h"
 #include "base/work_meter.h"
 
 struct scanner {
@@ -13,7 +13,7 @@ struct scanner {
     size_t depth;
 };
 
-static const char escapes[] = "\"\\/bfnrt";
+static const char escapes[] = JSON_ESCAPES;
 
 static uint8_t peek(const struct scanner *s)
 {
@@ -28,14 +28,9 @@ static bool accept(struct scanner *s, const char *word)
     return found;
 }
 
-static bool is_blank(int c)
-{
-    return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-
 static void skip_blanks(struct scanner *s)
 {
-    while (is_blank(peek(s))) {
+    while (json_is_blank(peek(s))) {
         s->at++;
     }
 }
@@ -44,28 +39,6 @@ static bool accept_token(struct scanner *s, const char *token)
 {
     skip_blanks(s);
     return accept(s, token);
-}
-
-static bool skip_digits(struct scanner *s)
-{
-    size_t start = s->at;
-    while (ascii_is_digit(peek(s))) {
-        s->at++;
-    }
-    return s->at > start;
-}
-
-static bool skip_number(struct scanner *s)
-{
-    (void)accept(s, "-");
-    if ((!accept(s, "0") && !skip_digits(s)) || (accept(s, ".") && !skip_digits(s))) {
-        return false;
-    }
-    if (!accept(s, "e") && !accept(s, "E")) {
-        return true;
-    }
-    (void)(accept(s, "+") || accept(s, "-"));
-    return skip_digits(s);
 }
 
 /* Reads the four hex digits after \u. Returns -1 if they are invalid. */
@@ -81,26 +54,35 @@ static int32_t read_unit(struct scanner *s)
     return unit;
 }
 
+static bool skip_number(struct scanner *s)
+{
+    if (s->at == s->text.size) {
+        return false;
+    }
+    const uint8_t *at = s->text.data + s->at;
+    bool is_whole = true;
+    bool ok = json_skip_number(&at, s->text.data + s->text.size, &is_whole);
+    s->at = (size_t)(at - s->text.data);
+    return ok;
+}
+
 static bool skip_string(struct scanner *s)
 {
     if (!accept(s, "\"")) {
         return false;
     }
-    for (uint8_t c = peek(s); c >= ' '; c = peek(s)) {
-        s->at++;
-        if (c == '"') {
-            return true;
+    const uint8_t *end = s->text.data + s->text.size;
+    const uint8_t *at = s->text.data + s->at;
+    bool ok = true;
+    while (ok) {
+        at = json_find_special(at, end);
+        if (at == end || *at != '\\') {
+            break;
         }
-        if (c != '\\') {
-            continue;
-        }
-        if (memchr(escapes, peek(s), sizeof escapes - 1) != NULL) {
-            s->at++;
-        } else if (!accept(s, "u") || read_unit(s) < 0) {
-            return false;
-        }
+        ok = json_skip_escape(&at, end);
     }
-    return false;
+    s->at = (size_t)(at - s->text.data);
+    return ok && accept(s, "\"");
 }
 
 static bool skip_scalar(struct scanner *s)
@@ -172,7 +154,7 @@ enum json_fault json_reader_check(struct bytes text, size_t *offset)
 
 struct bytes json_reader_trim(struct bytes text)
 {
-    struct bytes value = ascii_trim(text, is_blank);
+    struct bytes value = ascii_trim(text, json_is_blank);
     work_meter_charge(text.size - value.size);
     return value;
 }

@@ -5,7 +5,7 @@
 #include <inttypes.h>
 
 #include "base/mem.h"
-#include "base/text/ascii.h"
+#include "base/text/json_scalars.h"
 
 enum { NOT_LISTED = JSON_RECORD_MEMBERS_MAX };
 
@@ -34,11 +34,6 @@ struct parser {
 static const char any_value[] = "a value";
 static const uint8_t byte_order_mark[] = {0xef, 0xbb, 0xbf};
 
-static inline bool is_blank(uint8_t c)
-{
-    return c == ' ' || c == '\n' || c == '\r' || c == '\t';
-}
-
 static const uint8_t *fail(struct parser *p, const uint8_t *at, const char *expected)
 {
     p->fault_at = at;
@@ -48,7 +43,7 @@ static const uint8_t *fail(struct parser *p, const uint8_t *at, const char *expe
 
 static inline const uint8_t *skip_blanks(struct parser *p, const uint8_t *at)
 {
-    for (; at < p->end && *at <= ' ' && is_blank(*at); at++) {
+    for (; at < p->end && *at <= ' ' && json_is_blank(*at); at++) {
         p->has_newline |= *at == '\n';
     }
     return at;
@@ -56,80 +51,28 @@ static inline const uint8_t *skip_blanks(struct parser *p, const uint8_t *at)
 
 /* --- scalars --- */
 
-/* The next quote, backslash or control character, or the end. */
-static inline const uint8_t *find_special(const uint8_t *at, const uint8_t *end)
-{
-    const uint64_t each = UINT64_C(0x0101010101010101);
-    for (; end - at >= 8; at += 8) {
-        uint64_t word = bytes_get_u64(at);
-        uint64_t marks =
-            ((word ^ '"' * each) - each) | ((word ^ '\\' * each) - each) | (word - ' ' * each);
-        marks &= ~word & 0x80 * each;
-        if (marks != 0) {
-            return at + (__builtin_ctzll(marks) / 8);
-        }
-    }
-    while (at < end && *at != '"' && *at != '\\' && *at >= ' ') {
-        at++;
-    }
-    return at;
-}
-
-/* Returns the size of the escape whose backslash is at 'at', or 0 if it is invalid. */
-static size_t escape_size(const uint8_t *at, const uint8_t *end)
-{
-    static const char letters[] = "\"\\/bfnrt";
-    if (end - at >= 2 && memchr(letters, at[1], sizeof letters - 1) != NULL) {
-        return 2;
-    }
-    bool is_unit = end - at >= 6 && at[1] == 'u';
-    for (size_t i = 2; is_unit && i < 6; i++) {
-        is_unit = bytes_hex_digit(at[i]) >= 0;
-    }
-    return is_unit ? 6 : 0;
-}
-
 static inline const uint8_t *skip_string(struct parser *p, const uint8_t *at, enum json_kind *kind)
 {
     *kind = JSON_KIND_STRING;
-    at = find_special(at + 1, p->end);
+    at = json_find_special(at + 1, p->end);
     while (at < p->end && *at == '\\') {
-        size_t size = escape_size(at, p->end);
-        if (size == 0) {
+        const uint8_t *next = at;
+        if (!json_skip_escape(&next, p->end)) {
             return fail(p, at, "an escape such as \\\\ or \\n");
         }
         *kind = JSON_KIND_ESCAPED;
-        at = find_special(at + size, p->end);
+        at = json_find_special(next, p->end);
     }
     return at < p->end && *at == '"' ? at + 1 : fail(p, at, "a closing quote");
-}
-
-/* Returns NULL if there is no digit. */
-static inline const uint8_t *skip_digits(const uint8_t *at, const uint8_t *end)
-{
-    const uint8_t *first = at;
-    while (at < end && ascii_is_digit(*at)) {
-        at++;
-    }
-    return at > first ? at : NULL;
 }
 
 static inline const uint8_t *skip_number(const uint8_t *at, const uint8_t *end,
                                          enum json_kind *kind)
 {
-    *kind = JSON_KIND_WHOLE;
-    at += at < end && *at == '-' ? 1 : 0;
-    at = at < end && *at == '0' ? at + 1 : skip_digits(at, end);
-    if (at != NULL && at < end && *at == '.') {
-        *kind = JSON_KIND_FRACTION;
-        at = skip_digits(at + 1, end);
-    }
-    if (at != NULL && at < end && (*at | 0x20) == 'e') {
-        *kind = JSON_KIND_FRACTION;
-        at += at + 1 < end && (at[1] == '+' || at[1] == '-') ? 2 : 1;
-        at = skip_digits(at, end);
-    }
-    return at;
+    bool is_whole = true;
+    bool ok = json_skip_number(&at, end, &is_whole);
+    *kind = is_whole ? JSON_KIND_WHOLE : JSON_KIND_FRACTION;
+    return ok ? at : NULL;
 }
 
 bool json_stream_is_number(struct bytes text, enum json_kind *kind)
@@ -299,7 +242,7 @@ static void skip_separators(struct json_stream *s)
                    memcmp(at, byte_order_mark, sizeof byte_order_mark) == 0) {
             s->at += sizeof byte_order_mark - 1;
             s->line_start += sizeof byte_order_mark;
-        } else if (*at != ',' && !is_blank(*at)) {
+        } else if (*at != ',' && !json_is_blank(*at)) {
             return;
         }
         advance(s, s->at + 1);
