@@ -5,6 +5,7 @@
  * series. The slices are then merged in order. If one runs out of memory, all are dropped, and the
  * statement's thread does the work alone. */
 #include "promql/evaluation/promql_evaluation.h"
+#include "sql/core/sql_fork.h"
 
 enum { SLICES_MAX = 16, USUAL_SCRAPE_MS = 15000 };
 /* Locating the blocks of a series costs as much as reading this many samples. */
@@ -14,8 +15,7 @@ struct division;
 
 struct slice {
     struct division *division;
-    struct sql_settings settings;
-    struct sql_context context;
+    struct sql_fork fork;
     struct sql_arena arena;
     struct sql_arena scratch;
     struct promql_evaluator evaluator;
@@ -24,7 +24,6 @@ struct slice {
 };
 
 struct division {
-    const struct sql_settings *settings; /* the statement's settings */
     const struct promql_folding *folding;
     struct slice *slices;
     size_t count;
@@ -71,31 +70,14 @@ static size_t count_slices(const struct promql_task *t, struct sql_list stored,
     return count < stored.count ? count : stored.count;
 }
 
-static const char *ask_interrupted(void *slice)
-{
-    const struct division *d = ((const struct slice *)slice)->division;
-    if (atomic_load_explicit(&d->is_dropped, memory_order_relaxed)) {
-        return "the slice is dropped";
-    }
-    return d->settings->interrupted != NULL ? d->settings->interrupted(d->settings->session) : NULL;
-}
-
 static void init_slice(struct slice *s, struct division *d, const struct promql_task *t,
                        struct sql_list stored)
 {
     const struct sql_context *c = t->arena->context;
     s->division = d;
-    s->settings = (struct sql_settings){.database = c->settings->database,
-                                        .access = c->settings->access,
-                                        .actor = c->settings->actor,
-                                        .memory_limit = (sql_memory_left(c) / d->count) + 1,
-                                        .pool = c->settings->pool,
-                                        .session = s,
-                                        .interrupted = ask_interrupted};
-    sql_context_init(&s->context, &s->settings, c->catalog);
-    s->context.view = c->view;
-    s->arena.context = &s->context;
-    s->scratch.context = &s->context;
+    sql_fork_init(&s->fork, c, (sql_memory_left(c) / d->count) + 1, &d->is_dropped);
+    s->arena.context = &s->fork.context;
+    s->scratch.context = &s->fork.context;
     s->folded.arena = &s->arena;
     s->evaluator = (struct promql_evaluator){.request = t->evaluator->request,
                                              .notes = {{.arena = &s->arena}, {.arena = &s->arena}},
@@ -112,7 +94,7 @@ static void release_slices(void *division)
     for (struct slice *s = d->slices; s < d->slices + d->count; s++) {
         sql_arena_deinit(&s->scratch);
         sql_arena_deinit(&s->arena);
-        sql_context_deinit(&s->context);
+        sql_context_deinit(&s->fork.context);
     }
 }
 
@@ -126,7 +108,7 @@ static void run_slice(void *division, size_t index)
 {
     struct division *d = division;
     struct slice *s = &d->slices[index];
-    if ((!sql_guard_run(&s->context, fold_slice, s) || sql_failed(&s->context)) &&
+    if ((!sql_guard_run(&s->fork.context, fold_slice, s) || sql_failed(&s->fork.context)) &&
         !atomic_exchange(&d->is_dropped, true)) {
         d->failed = s;
     }
@@ -150,8 +132,7 @@ static bool divide(struct promql_task *t, const struct promql_folding *folding,
 {
     struct sql_context *c = t->arena->context;
     struct sql_list all = t->evaluator->stored;
-    struct division d = {c->settings, folding, sql_new(t->arena, count, sizeof *d.slices),
-                         .count = count};
+    struct division d = {folding, sql_new(t->arena, count, sizeof *d.slices), .count = count};
     for (size_t i = 0; i < count; i++) {
         size_t first = all.count * i / count;
         size_t end = all.count * (i + 1) / count;
@@ -163,8 +144,9 @@ static bool divide(struct promql_task *t, const struct promql_folding *folding,
     bool was_paused = sql_guard_pause();
     c->settings->helpers->run(c->settings->helpers->threads, count, run_slice, &d);
     sql_guard_resume(was_paused);
-    if (d.failed != NULL && !sqlstate_is(d.failed->context.error.state, SQLSTATE_OUT_OF_MEMORY)) {
-        c->error = d.failed->context.error;
+    if (d.failed != NULL &&
+        !sqlstate_is(d.failed->fork.context.error.state, SQLSTATE_OUT_OF_MEMORY)) {
+        c->error = d.failed->fork.context.error;
         promql_leave(c);
     }
     for (size_t i = 0; i < count && d.failed == NULL; i++) {

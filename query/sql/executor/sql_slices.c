@@ -4,6 +4,7 @@
 #include "sql/executor/sql_slices.h"
 
 #include "base/mem.h"
+#include "sql/core/sql_fork.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/spill/sql_spill.h"
 #include "sql/types/sql_skipped_times.h"
@@ -26,9 +27,7 @@ struct attempt {
 };
 
 struct sql_slice {
-    struct attempt *attempt; /* NULL once the parallel read has ended */
-    struct sql_settings settings;
-    struct sql_context context;
+    struct sql_fork fork;
     struct sql_run run;
     struct sql_operator *op;
 };
@@ -136,7 +135,7 @@ static bool needs_last_copy(const struct sql_operator *link)
 /* Copies a chain of operators for one slice. A copy made in the original's own sql_run is the last
  * to run, so its joins output their unmatched rows. */
 static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run *run,
-                                       struct slice fork)
+                                       struct slice range)
 {
     struct sql_operator *copy = open_copy(run, link->plan);
     if (link->plan->kind == SQL_PLAN_APPEND) { /* only the original reads the right input */
@@ -144,58 +143,23 @@ static struct sql_operator *copy_chain(struct sql_operator *link, struct sql_run
         copy->right->ended = true;
     }
     if (link->plan->kind == SQL_PLAN_SCAN) {
-        methods_of(link)->fork(link, copy, fork.first, fork.end);
+        methods_of(link)->fork(link, copy, range.first, range.end);
     } else if (link->plan->kind == SQL_PLAN_JOIN) {
-        sql_join_fork(link, copy, copy_chain(divided_input(link), run, fork), run == link->run);
+        sql_join_fork(link, copy, copy_chain(divided_input(link), run, range), run == link->run);
     } else {
-        copy->left = copy_chain(divided_input(link), run, fork);
+        copy->left = copy_chain(divided_input(link), run, range);
     }
     return copy;
 }
 
 /* --- one thread's copy of the operator --- */
 
-static const char *ask_interrupted(void *session)
-{
-    const struct attempt *a = ((const struct sql_slice *)session)->attempt;
-    if (a == NULL) {
-        return NULL;
-    }
-    const struct sql_settings *own = a->op->run->context->settings;
-    if (atomic_load_explicit(&a->is_dropped, memory_order_relaxed)) {
-        return "the share is dropped";
-    }
-    return own->interrupted != NULL ? own->interrupted(own->session) : NULL;
-}
-
-static const char *refuse_setting(void *session, const char *name)
-{
-    sql_fail(&((struct sql_slice *)session)->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
-             "a share cannot read the setting %s", name);
-    return NULL;
-}
-
 static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory_limit,
-                       struct slice fork)
+                       struct slice range)
 {
     const struct sql_run *run = a->op->run;
-    const struct sql_context *c = run->context;
-    slice->attempt = a;
-    slice->settings = *c->settings;
-    slice->settings.memory_limit = memory_limit;
-    slice->settings.spill = NULL;
-    slice->settings.helpers = NULL;
-    /* If a backend were set, 'session' would be mistaken for a real session. */
-    slice->settings.backend = NULL;
-    slice->settings.activities = NULL;
-    slice->settings.session = slice;
-    slice->settings.interrupted = ask_interrupted;
-    slice->settings.setting = refuse_setting;
-    slice->settings.set_setting = NULL;
-    sql_context_init(&slice->context, &slice->settings, c->catalog);
-    slice->context.view = c->view;
-    slice->context.all_digits = c->all_digits;
-    sql_run_init(&slice->run, &slice->context, run->program, run->view, run->parameters);
+    sql_fork_init(&slice->fork, run->context, memory_limit, &a->is_dropped);
+    sql_run_init(&slice->run, &slice->fork.context, run->program, run->view, run->parameters);
     slice->run.slots = run->slots;
     slice->run.target = run->target;
     memcpy(slice->run.notices, run->notices, run->program->plan_count * sizeof *run->notices);
@@ -205,7 +169,7 @@ static void slice_init(struct sql_slice *slice, struct attempt *a, size_t memory
     }
     slice->op = sql_operator_open(&slice->run, a->op->plan);
     *(a->reads_right ? &slice->op->right : &slice->op->left) =
-        copy_chain(input_of(a->op, a->reads_right), &slice->run, fork);
+        copy_chain(input_of(a->op, a->reads_right), &slice->run, range);
     if (a->reducer->fork != NULL) {
         a->reducer->fork(a->op, slice->op);
     }
@@ -216,7 +180,7 @@ static void slice_deinit(struct sql_slice *slice)
     if (slice->op != NULL) {
         sql_operator_close(slice->op);
         sql_arena_deinit(&slice->run.arena);
-        sql_context_deinit(&slice->context);
+        sql_context_deinit(&slice->fork.context);
         slice->op = NULL;
     }
 }
@@ -268,7 +232,7 @@ static void merge_copies(struct sql_slices *s, struct sql_operator *op, const st
     struct sql_context *c = op->run->context;
     size_t peak = c->memory_used;
     for (size_t i = 0; i < s->copy_count; i++) {
-        peak += s->copies[i].context.memory_peak;
+        peak += s->copies[i].fork.context.memory_peak;
     }
     c->memory_peak = peak > c->memory_peak ? peak : c->memory_peak;
     for (size_t i = 0; i < s->copy_count && !sql_failed(c); i++) {
@@ -280,10 +244,10 @@ static void merge_copies(struct sql_slices *s, struct sql_operator *op, const st
         if (slice->run.counts[input_of(op, s->reads_right)->plan->id].rows > 0) {
             r->merge(op, slice->op);
         }
-        if (sql_failed(&slice->context) && !sql_failed(c)) {
-            c->error = slice->context.error;
+        if (sql_failed(&slice->fork.context) && !sql_failed(c)) {
+            c->error = slice->fork.context.error;
         }
-        sql_skipped_times_pass_on(&slice->context, c);
+        sql_skipped_times_pass_on(&slice->fork.context, c);
         slice_deinit(slice);
     }
 }
@@ -315,7 +279,7 @@ static void divide(struct sql_slices *s, struct sql_operator *op, const struct s
     methods_of(scan)->trim(scan, own_end);
     c->settings->helpers->run(c->settings->helpers->threads, count, read_slice, &a);
     for (size_t i = 0; i < s->copy_count; i++) {
-        a.copies[i].attempt = NULL;
+        a.copies[i].fork.is_dropped = NULL;
     }
     if (a.is_dropped) {
         drop_copies(s);
