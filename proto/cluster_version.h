@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The cluster version: which commands and stored formats a cluster uses.
  *
- *   1   release 0.1.0: command kinds 1 to 17, manifest format 6
- *   2   release 0.2.0: later command kinds, manifest format 7
+ *   1   release 0.1.0: manifest format 6
+ *   2   release 0.2.0: manifest format 7
  *   3   release 0.3.0: manifest format 8, archive files that name their cluster
  *   4   release 0.4.0: manifest format 9
  *   5   release 0.5.0: manifest format 10
+ *
+ * command_list.h gives the version of each command kind.
  *
  * The version is replicated state (catalog_cluster_version(), tsdb_cluster_version()). It starts
  * at 1, and only a CLUSTER_VERSION command raises it, by one version or by several. At each

@@ -84,7 +84,8 @@ static void finish(void *query)
 {
     struct query *q = query;
     struct buf *body = &q->call.body;
-    q->task = NULL; /* a send can still cancel the call */
+    /* A send below may run on_cancelled(), which must not abandon the finished task. */
+    q->task = NULL;
     if (q->call.status == GRPC_OK) {
         send_messages(q->grpc, net_handoff_take(q->stream));
         send_messages(q->grpc, buf_bytes(body));

@@ -12,7 +12,7 @@ enum { JOINS_MAX = 8, TEXT_KEYS_MIN = 2 };
 
 static const double rows_min = 2048;
 static const double rows_per_group_min = 8;
-/* So many different texts do not fit the CPU cache. */
+/* The number of distinct texts that exceeds the CPU cache. */
 static const double many_texts = 16384;
 static const double rows_per_text_min = 1.5;
 static const double groups_per_text_max = 4;

@@ -123,7 +123,8 @@ const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *t
     if (p.token.kind != SQL_TOKEN_END) {
         sql_syntax_error(&p);
     }
-    a->context->error.position = 0; /* it is no position in the statement */
+    /* The position of an error would refer to 'text', not to the client's statement. */
+    a->context->error.position = 0;
     return k;
 }
 
