@@ -62,7 +62,8 @@ class FirstSteps(WithConnection):
                 timescaledb.compress_orderby = 'time DESC');
             SELECT add_compression_policy('trades', INTERVAL '2 weeks');
             SELECT compress_chunk(c, if_not_compressed => true) FROM show_chunks('trades') c;
-            SELECT drop_chunks('trades', older_than => current_date - 9);
+            SELECT drop_chunks('trades',
+                older_than => (SELECT max(time)::date - 8 FROM trades));
             SELECT add_retention_policy('trades', INTERVAL '3 weeks')""")
         self.assertEqual(self.query("""
             SELECT hypertable_name, hypertable_size('trades') > 0, (SELECT count(*) FROM trades)
