@@ -80,8 +80,4 @@ void tsdb_scrub_close(struct tsdb_scrub *s); /* NULL is fine */
  * its name. The tsdb must stay open during the call. Any one thread. */
 struct tsdb_scrubbed tsdb_scrub_step(struct tsdb_scrub *s, struct tsdb *db, size_t size_max);
 
-/* Reads checkpoint files whole and checks every checksum. */
-MUST_CHECK enum err_code tsdb_verify(struct io *io, const char *dir, uint64_t index,
-                                     unsigned *parts, struct err *e);
-
 #endif

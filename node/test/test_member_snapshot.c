@@ -11,6 +11,7 @@
 #include "node/test/solo.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/test/verify_files.h"
 #include "tsdb/tsdb_install.h"
 #include "tsdb/tsdb_repair.h"
 
@@ -519,7 +520,7 @@ TEST(member_snapshot, what_it_replaces_is_removed_at_once)
     EXPECT_UINT(count_files(&s, "part-"), 1 + CHECKPOINTS);
     use(&s);
     EXPECT_UINT(member_status(s.taker.member).checkpoint_index, s.index);
-    EXPECT_OK(tsdb_verify(fake_disk_io(s.taker.disk), "/data/tsdb", s.index, &parts, &e));
+    EXPECT_OK(verify_files(fake_disk_io(s.taker.disk), "/data/tsdb", s.index, &parts, &e));
     EXPECT_UINT(parts, CHECKPOINTS);
     EXPECT_UINT(count_files(&s, "part-"), CHECKPOINTS);
     EXPECT_UINT(count_files(&s, "checkpoint-"), 1);

@@ -10,7 +10,6 @@
 #include "tsdb/checkpoint/kept_files.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/store/part_writer.h"
-#include "tsdb/tier/cold_list.h"
 #include "tsdb/tier/tier_files.h"
 #include "tsdb/tsdb_checkpoint.h"
 #include "tsdb/tsdb_install.h"
@@ -323,31 +322,4 @@ enum err_code tsdb_clean_keeping(struct tsdb *db, const uint64_t *keep, size_t c
         (void)err_wrap(e, "removing old checkpoints");
     }
     return damaged ? ERR_CORRUPT : code;
-}
-
-enum err_code tsdb_verify(struct io *io, const char *dir, uint64_t index, unsigned *parts,
-                          struct err *e)
-{
-    struct manifest m;
-    *parts = 0;
-    enum err_code code = manifest_read(io, dir, index, false, &m, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    for (size_t i = 0; i < m.part_count && code == ERR_OK; i++) {
-        struct part *p = NULL;
-        code = part_open(io, dir, &m.parts[i], &p, e);
-        if (code == ERR_OK) {
-            code = part_verify(p, e);
-            *parts += code == ERR_OK ? 1 : 0;
-        }
-        part_close(p);
-    }
-    struct cold_entries cold = {0};
-    if (code == ERR_OK) {
-        code = cold_list_read(io, dir, &m, &cold, e);
-    }
-    cold_entries_deinit(&cold);
-    manifest_deinit(&m);
-    return code;
 }

@@ -13,6 +13,7 @@
 #include "tsdb/test/fixture_series.h"
 #include "tsdb/test/fixture_tier.h"
 #include "tsdb/test/fixture_vacuum.h"
+#include "tsdb/test/verify_files.h"
 #include "tsdb/tsdb_repair.h"
 
 enum { HOSTS = 80, STEP = 10 };
@@ -228,14 +229,14 @@ TEST(bundled_parts, a_corrupt_bundle_is_reported_and_repaired_from_a_corrupt_rep
     REQUIRE_OK(io_read_file(f.io, path, LIMIT_MIB, &replica, &f.err));
     tsdb_close(f.db);
     fake_disk_flip_bit(f.disk, path, index_offset - 20, 0);
-    EXPECT_ERR(tsdb_verify(f.io, "tsdb", f.index, &part_count, &f.err), ERR_CORRUPT);
+    EXPECT_ERR(verify_files(f.io, "tsdb", f.index, &part_count, &f.err), ERR_CORRUPT);
     REQUIRE_OK(open_at(&f, f.index));
     EXPECT(strstr(scan_all(&f), "checksum") != NULL);
     REQUIRE(tsdb_damaged(f.db, damage) == 1);
     replica.data[index_offset + 1] ^= 1; /* the index must come from the heads of the blocks */
     EXPECT_OK(manifest_rebuild_series(f.io, "tsdb", &damage[0].file, &replica, 1, &f.err));
     EXPECT_OK(tsdb_part_repaired(f.db, damage[0].file.name, &f.err));
-    EXPECT_OK(tsdb_verify(f.io, "tsdb", f.index, &part_count, &f.err));
+    EXPECT_OK(verify_files(f.io, "tsdb", f.index, &part_count, &f.err));
     EXPECT_SAME_HASH(state_hash(&f), before);
     buf_deinit(&replica);
     fixture_close(&f);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/verify_files.h"
 
 static void make_file(struct fixture *f, const char *name)
 {
@@ -23,7 +24,7 @@ TEST(clean, removes_checkpoints_and_parts_that_nobody_needs)
     EXPECT_UINT(count_files(&f, "checkpoint-"), 2);
     for (int i = 0; i < 2; i++) {
         unsigned parts = 0;
-        EXPECT_OK(tsdb_verify(f.io, "tsdb", keep[i], &parts, &f.err));
+        EXPECT_OK(verify_files(f.io, "tsdb", keep[i], &parts, &f.err));
         EXPECT(parts > 0);
     }
     size_t before = count_files(&f, "part-");

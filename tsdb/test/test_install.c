@@ -5,6 +5,7 @@
 #include "testkit/test.h"
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/verify_files.h"
 
 static struct buf manifest; /* of the sender's checkpoint */
 
@@ -104,7 +105,7 @@ static void expect_installed(struct fixture *sender, struct receiver *r)
 {
     struct fixture f = {.disk = r->disk, .io = r->io, .term = 1};
     unsigned parts = 0;
-    EXPECT_OK(tsdb_verify(r->io, "tsdb", sender->index, &parts, &r->err));
+    EXPECT_OK(verify_files(r->io, "tsdb", sender->index, &parts, &r->err));
     EXPECT(parts > 0);
     REQUIRE_OK(open_at(&f, sender->index));
     EXPECT_SAME_HASH(state_hash(&f), state_hash(sender));
@@ -305,7 +306,7 @@ TEST(install, takes_over_parts_that_are_here_and_whole)
     }
     mem_free(names);
     unsigned parts = 0;
-    EXPECT_ERR(tsdb_verify(r.io, "tsdb", sender.index, &parts, &r.err), ERR_CORRUPT);
+    EXPECT_ERR(verify_files(r.io, "tsdb", sender.index, &parts, &r.err), ERR_CORRUPT);
     REQUIRE_OK(begin(&r, sender.index, &t));
     chunks = 1 << 20;
     EXPECT_OK(fetch(&sender, t, 1 << 20, &chunks, &r.err));

@@ -6,6 +6,7 @@
 #include "tsdb/repair/manifest_rebuild.h"
 #include "tsdb/test/fixture_pages.h"
 #include "tsdb/test/fixture_snapshot.h"
+#include "tsdb/test/verify_files.h"
 
 static void corrupt_file(struct fixture *f, size_t number)
 {
@@ -34,7 +35,7 @@ TEST(manifest_page, a_node_starts_with_one_copy_and_a_checkpoint_writes_the_othe
     path_of_part(page_file_at(&f, 4), path);
     REQUIRE_OK(io_unlink(f.io, path, &f.err));
     expect_same_after_restart(&f);
-    EXPECT_ERR(tsdb_verify(f.io, "tsdb", f.index, &files, &f.err), ERR_CORRUPT);
+    EXPECT_ERR(verify_files(f.io, "tsdb", f.index, &files, &f.err), ERR_CORRUPT);
     struct tsdb_scrub *scrub = tsdb_scrub_open_new(f.index);
     for (int i = 0; i < 3; i++) {
         (void)tsdb_scrub_step(scrub, f.db, LIMIT_MIB);
@@ -43,7 +44,7 @@ TEST(manifest_page, a_node_starts_with_one_copy_and_a_checkpoint_writes_the_othe
     EXPECT_UINT(tsdb_damaged(f.db, damage), 3);
     EXPECT_OK(checkpoint(&f, NULL));
     EXPECT_UINT(tsdb_damaged(f.db, damage), 0);
-    EXPECT_OK(tsdb_verify(f.io, "tsdb", f.index, &files, &f.err));
+    EXPECT_OK(verify_files(f.io, "tsdb", f.index, &files, &f.err));
     fixture_close(&f);
 }
 

@@ -4,6 +4,7 @@
 #include "tsdb/checkpoint/manifest.h"
 #include "tsdb/test/fixture_series.h"
 #include "tsdb/test/keyed_fixture.h"
+#include "tsdb/test/verify_files.h"
 #include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/vacuum/vacuum.h"
 
@@ -106,7 +107,7 @@ TEST(ordinary_vgroup, salvage_copies_its_parts_and_a_scrub_finds_their_corruptio
     REQUIRE_OK(tsdb_rescue(&options, &rescued, &f.err));
     EXPECT_UINT(rescued.rows_kept, 2020);
     unsigned count = 0;
-    EXPECT_OK(tsdb_verify(f.io, "saved", rescued.index, &count, &f.err));
+    EXPECT_OK(verify_files(f.io, "saved", rescued.index, &count, &f.err));
     EXPECT_UINT(count, VGROUP_COUNT);
 
     char path[IO_PATH_MAX];

@@ -5,6 +5,7 @@
 #include "tsdb/test/fixture_pages.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/test/fixture_tier.h"
+#include "tsdb/test/verify_files.h"
 #include "tsdb/tier/cold_list.h"
 
 static uint64_t checkpoint_one_row(struct fixture *f)
@@ -77,7 +78,7 @@ TEST(page_plan, a_checkpoint_keeps_its_pages_through_a_full_disk_and_a_cleanup)
     fake_disk_power_fail_lose_all(f->disk);
     restart(f);
     unsigned files = 0;
-    EXPECT_OK(tsdb_verify(f->io, "tsdb", f->index, &files, &f->err));
+    EXPECT_OK(verify_files(f->io, "tsdb", f->index, &files, &f->err));
     expect_same_manifest(&nodes[0], f);
     fixture_close(&nodes[0]);
     fixture_close(f);

@@ -6,6 +6,7 @@
 #include "testkit/test.h"
 #include "tsdb/repair/manifest_rebuild.h"
 #include "tsdb/test/fixture_series.h"
+#include "tsdb/test/verify_files.h"
 #include "tsdb/tsdb_repair.h"
 #include "tsdb/tsdb_rescue.h"
 
@@ -30,7 +31,7 @@ TEST(series_file, holds_the_series_of_several_tables_with_their_tags)
     EXPECT(strstr(scan_all(&f), "h4,1,false 1 4") != NULL);
     EXPECT_UINT(f.db->series_count, 20);
     unsigned parts = 0;
-    EXPECT_OK(tsdb_verify(f.io, "tsdb", f.index, &parts, &f.err));
+    EXPECT_OK(verify_files(f.io, "tsdb", f.index, &parts, &f.err));
     EXPECT_UINT(parts, count_files(&f, "part-"));
     fixture_close(&f);
 }

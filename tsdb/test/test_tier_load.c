@@ -3,6 +3,7 @@
 
 #include "tsdb/test/fixture_tier.h"
 #include "tsdb/test/fixture_vacuum.h"
+#include "tsdb/test/verify_files.h"
 
 TEST(tier_load, a_thawed_part_without_its_file_is_damage_that_repair_ends)
 {
@@ -36,7 +37,7 @@ TEST(tier_load, a_missing_list_file_is_corruption)
     char name[PART_NAME_SIZE];
     char path[IO_PATH_MAX];
     unsigned count = 0;
-    EXPECT_OK(tsdb_verify(f.io, "tsdb", f.index, &count, &f.err));
+    EXPECT_OK(verify_files(f.io, "tsdb", f.index, &count, &f.err));
     EXPECT_UINT(count, 1);
     part_name(part_info(f.db->versions.current->parts->items[PART_GROUP_LIST][0])->hash, name);
     tsdb_close(f.db);

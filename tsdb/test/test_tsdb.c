@@ -2,6 +2,7 @@
 #include "io/io_posix.h"
 #include "tsdb/store/part.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/verify_files.h"
 
 TEST(tsdb, rows_written_are_rows_scanned)
 {
@@ -107,7 +108,7 @@ TEST(tsdb, damage_in_any_file_is_an_error_that_names_it)
             struct bytes b = bytes_of(&changed, 1);
             REQUIRE_OK(file_write_at(file, byte, &b, 1, &f.err));
             unsigned parts = 0;
-            EXPECT_ERR(tsdb_verify(f.io, "tsdb", at, &parts, &f.err), ERR_CORRUPT);
+            EXPECT_ERR(verify_files(f.io, "tsdb", at, &parts, &f.err), ERR_CORRUPT);
             EXPECT_CONTAINS(f.err.text, names[i].name);
             if (open_at(&f, at) == ERR_OK) {
                 const char *text = scan_all(&f);
