@@ -101,4 +101,10 @@ struct sql_subquery {
     bool pruned;
 };
 
+/* A visitor that adds the traits of an expression to the unsigned at 'traits'. */
+static inline void sql_add_traits(void *traits, struct sql_expr **e)
+{
+    *(unsigned *)traits |= (*e)->traits;
+}
+
 #endif

@@ -353,11 +353,6 @@ void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *contex
     }
 }
 
-void sql_add_traits(void *traits, struct sql_expr **e)
-{
-    *(unsigned *)traits |= (*e)->traits;
-}
-
 unsigned sql_plan_traits(struct sql_plan *plan)
 {
     unsigned traits = 0;

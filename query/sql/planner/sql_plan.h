@@ -394,8 +394,6 @@ typedef void sql_expr_visitor(void *context, struct sql_expr **e);
 /* Visits the expressions that a node or a call evaluates, but not their arguments. */
 void sql_plan_visit(struct sql_plan *plan, sql_expr_visitor *visit, void *context);
 void sql_call_visit(struct sql_plan_call *call, sql_expr_visitor *visit, void *context);
-/* A visitor that adds the traits of an expression to the unsigned at 'traits'. */
-void sql_add_traits(void *traits, struct sql_expr **e);
 /* The traits of all expressions that a node evaluates, and of its calls. */
 unsigned sql_plan_traits(struct sql_plan *plan);
 
