@@ -3,12 +3,14 @@
 
 Old and new nodes lead in turn under load, and must keep the same state. The features of cluster
 version 5 are refused until the finalization, and work after it. The release's backup, dump and
-export must give the same buckets as its directories.
+export must give the same buckets as its directories. One restore replays the archive of both
+releases.
 """
 
 import contextlib
 import shutil
 import signal
+import tempfile
 import unittest
 from urllib.parse import quote
 
@@ -27,20 +29,46 @@ CREATE MATERIALIZED VIEW daily AS
 CREATE MATERIALIZED VIEW spreads AS
     SELECT time_bucket('1 day', ts), stddev(kwh * 2) FROM meter GROUP BY 1;
 CREATE DATABASE plant RETENTIONS 30d;
+CREATE DATABASE factory;
+ALTER SYSTEM SET archive_mode = on;
 """
 BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM spreads ORDER BY 1"
-FEATURES = ["SET CLUSTER SETTING ts.scrub.period = '1d'",
-            "SET CLUSTER SETTING ts.manifest.page_size = '1KiB'",
-            "ALTER DATABASE plant SET max_series = 1000000",
-            "ALTER DATABASE plant SET separate_policies = on"]
+SETTINGS = {"ts.scrub.period": "1d", "ts.manifest.page_size": "1KiB", "ts.checkpoint.keep": "1h",
+            "ts.series.retire_after": "2d"}
+FEATURES = [
+    *(f"SET CLUSTER SETTING {name} = '{value}'" for name, value in SETTINGS.items()),
+    "ALTER DATABASE plant SET max_series = 1000000",
+    "ALTER DATABASE plant SET separate_policies = on",
+    "ALTER DATABASE plant SET max_statement_memory = '64MB'",
+    "ALTER DATABASE factory KEEP ROWS FOR 90d, 1h FOR 5y",
+    "SHOW CHECKPOINTS",
+    "RESTORE TABLE sites AS earlier FROM BACKUP 'nodelocal://1/b'",
+    "CREATE ALERT busy EVERY 30s AS SELECT max(visits) AS value FROM sites",
+    "CREATE VIEW sample AS SELECT * FROM sites TABLESAMPLE BERNOULLI (50)",
+    "CREATE VIEW places AS SELECT '(0,1)'::tid AS place",
+    "CREATE TABLE gauges AS SELECT gauge_agg(ts, kwh) FROM meter",
+    "CREATE MATERIALIZED VIEW swings AS "
+    "SELECT time_bucket('1 day', ts), gauge_agg(ts, kwh) FROM meter GROUP BY 1",
+]
+CONTINUOUS_QUERY = ("CREATE CONTINUOUS QUERY hourly ON plant BEGIN "
+                    "SELECT mean(v) INTO means FROM air GROUP BY time(1h) END")
 
 
 class Upgrade(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(UpgradeCluster(OLD, NEW))
+        self.archive = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-archive-"))
+        self.cluster = self.enterContext(
+            UpgradeCluster(OLD, NEW, flags=[f"--archive-dir={self.archive}"]))
         self.cluster.psql(SCHEMA + Load.TABLE)
         self.buckets = self.cluster.psql(BUCKETS)
         self.change_count = 0
+
+    def influxql(self, text, node):
+        request = self.cluster.http_post(f"/query?q={quote(text)}", "", node)
+        with contextlib.closing(request):
+            response = request.getresponse()
+            self.assertEqual(response.status, 200)
+            return response.read().decode()
 
     def change(self, node):
         """Renames a policy, writes an expired row, and drops the rows of one more month."""
@@ -48,14 +76,14 @@ class Upgrade(unittest.TestCase):
         self.change_count += 1
         policy = (f"CREATE RETENTION POLICY p{self.change_count} ON plant DURATION 30d "
                   "REPLICATION 1 DEFAULT")
-        with contextlib.closing(c.http_post(f"/query?q={quote(policy)}", "", node)) as connection:
-            self.assertEqual(connection.getresponse().status, 200)
+        self.influxql(policy, node)
         c.write_lines("plant", "air v=1 1000000000\nair v=2", node)
         c.psql(f"""
             INSERT INTO sites (name, visits) VALUES ('kept', 1)
                 ON CONFLICT (name) DO UPDATE SET visits = sites.visits + 1;
             SELECT drop_chunks('meter', timestamptz '2020-{self.change_count + 1:02}-11Z');
             CHECKPOINT""", node)
+        c.archive_point(f"change {self.change_count}")
 
     def check(self, version):
         c = self.cluster
@@ -69,7 +97,9 @@ class Upgrade(unittest.TestCase):
         for leader in (1, 0):
             c.lead(leader)
             for statement in FEATURES:
-                self.assertRaisesRegex(Failure, "cluster version 5", c.psql, statement)
+                with self.subTest(statement):
+                    self.assertRaisesRegex(Failure, "cluster version 5", c.psql, statement)
+            self.assertIn("cluster version 5", self.influxql(CONTINUOUS_QUERY, 0))
             self.change(0)
             self.change(1)
             self.check(4)
@@ -83,17 +113,22 @@ class Upgrade(unittest.TestCase):
         c.psql("CREATE DATABASE dumped")
         c.psql(dump, database="dumped")
         c.run_with(NEW, "import", f"{c.folder}/export", "--database", "imported")
-        shutil.copytree(f"{c.folder}/backup", f"{c.data(0)}/extern/b")
         c.psql("RESTORE DATABASE defaultdb AS restored FROM BACKUP 'nodelocal://1/b'")
         self.assertEqual(c.psql("RESTORE TABLE sites AS old FROM BACKUP 'nodelocal://1/b'"),
                          "old|t|1|0")
         for database in ("dumped", "imported", "restored"):
             self.assertEqual(c.psql(BUCKETS, database=database), self.buckets)
+        self.check_restore(1)
+        for count in (2, self.change_count):
+            self.check_restore(count, f"--archive={self.archive}", f"--target-name=change {count}")
+
+    def check_restore(self, change_count, *flags):
         node = SqlCluster(NEW)
-        execute(f"{NEW}/tidemarkd", "restore", f"{c.folder}/backup", node.data(0), "--name=n1",
-                *SMALL_LOGS)
+        execute(f"{NEW}/tidemarkd", "restore", f"{self.cluster.folder}/backup", node.data(0),
+                "--name=n1", *SMALL_LOGS, *flags)
         with node:
             self.assertEqual(node.psql(BUCKETS), self.buckets)
+            self.assertEqual(node.psql("SELECT visits FROM sites"), str(change_count))
 
     def test_a_cluster_is_upgraded_rolled_back_and_finalized(self):
         c = self.cluster
@@ -101,6 +136,8 @@ class Upgrade(unittest.TestCase):
         c.run_with(OLD, "backup", f"{c.folder}/backup")
         c.run_with(OLD, "export", "defaultdb", f"{c.folder}/export")
         dump = execute("pg_dump", c.dsn()).stdout
+        shutil.copytree(f"{c.folder}/backup", f"{c.data(0)}/extern/b")
+        self.change(1)
 
         load = Load(c)
         self.addCleanup(load.end)
@@ -114,7 +151,9 @@ class Upgrade(unittest.TestCase):
         load.await_writes()
         load.end()
 
-        c.psql(";".join([*FEATURES, "SELECT accept_clock()"]), c.followers()[0])
+        c.lead(1)
+        c.psql(";".join([*FEATURES, "SELECT accept_clock()"]))
+        self.assertNotIn("error", self.influxql(CONTINUOUS_QUERY, 0))
         self.change(2)
         c.restart(2, NEW, signal.SIGKILL)
         self.check(5)
