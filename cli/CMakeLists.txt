@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 set(fake test/fake_server.c test/fake_data.c test/fake_admin.c)
 tidemark_component(NAME cli DEPS base io proto wal rpc csv s3 LIBS yaml TEST_PROGRAMS tidemark
-    TEST_SOURCES ${fake} test/program.c ../formats/csv/test/random_file.c)
+    TEST_SOURCES ${fake} test/program.c "${CMAKE_SOURCE_DIR}/formats/csv/test/random_file.c")
 tidemark_program(NAME tidemark SOURCES main.c DEPS cli)
 
 # The program itself, run as a user would.

@@ -70,10 +70,22 @@ def compile_commands(tree):
             return None
     commands = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        path = os.path.relpath(os.path.join(entry["directory"], entry["file"]), tree.root)
-        if path in tree.by_path:
-            commands[path] = (entry["directory"], shlex.split(entry["command"]))
+        for source, arguments in sources_of(entry):
+            path = os.path.relpath(os.path.join(entry["directory"], source), tree.root)
+            if path in tree.by_path:
+                commands[path] = (entry["directory"], arguments)
     return commands
+
+
+def sources_of(entry: dict[str, str]) -> list[tuple[str, list[str]]]:
+    """Pairs of a source and its command. Each source of a group is read by itself, so that a
+    missing #include or a shadowed name is found."""
+    arguments = shlex.split(entry["command"])
+    if "/Unity/" not in entry["file"]:
+        return [(entry["file"], arguments)]
+    with open(entry["file"], encoding="utf-8") as group:
+        sources = re.findall(r'^#include "(.*)"', group.read(), re.MULTILINE)
+    return [(source, [*arguments[:-1], "-Wshadow", source]) for source in sources]
 
 
 def changed_sources(tree, commands):
@@ -111,9 +123,8 @@ def tidy_one(tree, command, path, passed, deadline):
         return []
     if deadline is not None and time.monotonic() >= deadline:
         return None
-    run = subprocess.run([TOOL, "--quiet", "-p", str(tree.root / "build" / "dev"),
-                          "--extra-arg=-Wno-unknown-warning-option",
-                          "--extra-arg=-Wno-unused-command-line-argument", path],
+    run = subprocess.run([TOOL, "--quiet", path, "--", *command[1][1:-1],
+                          "-Wno-unknown-warning-option", "-Wno-unused-command-line-argument"],
                          cwd=tree.root, capture_output=True, text=True, check=False)
     findings = [(os.path.relpath(f[1], tree.root), int(f[2]), "tidy",
                  f[3] if f[1].endswith(path) else f"{f[3]}, in {path}")

@@ -142,9 +142,11 @@ endif()
 
 add_library(tidemark_warnings INTERFACE)
 target_compile_options(tidemark_warnings INTERFACE
-    ${warnings_are_errors} -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion -Wshadow
+    ${warnings_are_errors} -Wall -Wextra -Wpedantic -Wconversion -Wsign-conversion
     -Wstrict-prototypes -Wmissing-prototypes -Wcast-qual -Wcast-align -Wformat=2
     -Wundef -Wvla -Wswitch-enum -Wimplicit-fallthrough
+    # In a group, a local variable may have the name of another source's static variable.
+    $<$<NOT:$<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>>:-Wshadow>
     # In Release gcc follows pointers further, and takes no REQUIRE() of a test for an end.
     $<$<CONFIG:Debug>:-Wnull-dereference>
     # snprintf is used because it cuts; that it may cut is not news.
