@@ -19,7 +19,7 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
 
     tidemark_add_ctest(cluster.docker.alerts cluster 600 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_alerts.py" "${CMAKE_BINARY_DIR}/bin")
-    set_tests_properties(cluster.docker.alerts PROPERTIES SKIP_RETURN_CODE 77)
+    set_tests_properties(cluster.docker.alerts PROPERTIES COST 1000 SKIP_RETURN_CODE 77)
 
     # The commands that the README, the tutorial and the walks show.
     function(tidemark_page_test name page)

@@ -9,6 +9,7 @@ target_link_libraries(simulator PRIVATE tidemark_sim)
 # Two shares, so that two cores are used.
 foreach(share 0 1)
     tidemark_add_ctest(sim.cluster.share-${share} sim 600 simulator --share ${share}/2)
+    set_property(TEST sim.cluster.share-${share} PROPERTY COST 1000)
 endforeach()
 # The sanitizers run no rest tier, so they keep both shares in the quick tier.
 if(NOT TIDEMARK_SANITIZE)

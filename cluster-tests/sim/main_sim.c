@@ -348,6 +348,7 @@ static struct world_options options_of(const struct arguments *a, uint64_t seed)
 int main(int argc, char **argv)
 {
     struct arguments a;
+    mem_keep_freed();
     if (!parse(argc, argv, &a)) {
         (void)fprintf(
             stderr,

@@ -48,12 +48,15 @@ def skip(reason):
 def build(program):
     if not shutil.which("go"):
         skip("Go is not installed")
-    options = {"cwd": fixture.HERE / "go", "env": dict(os.environ, GOTOOLCHAIN="local"),
+    options = {"cwd": fixture.HERE / "go",
+               "env": dict(os.environ, GOTOOLCHAIN="local", GOGC="400"),
                "timeout": BUILD_SECONDS, "text": True}
     fetched = subprocess.run(["go", "mod", "download"], capture_output=True, **options)
     if fetched.returncode != 0 and "checksum mismatch" not in fetched.stderr:
         skip(f"Go cannot get the modules: {fetched.stderr.strip()}")
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", program], check=True, **options)
+    # Optimising the drivers would take longer than the test.
+    subprocess.run(["go", "build", "-buildvcs=false", "-gcflags=all=-N -l -dwarf=false",
+                    "-ldflags=-s", "-o", program], check=True, **options)
 
 
 class GoTest(fixture.ClientTest):

@@ -131,6 +131,7 @@ static void run_directory(const char *path, DIR *directory, struct counts *count
 int main(int argc, char **argv)
 {
     struct counts counts = {0, 0};
+    mem_keep_freed();
     for (int i = 1; i < argc; i++) {
         DIR *directory = opendir(argv[i]);
         if (directory == NULL) {
