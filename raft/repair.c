@@ -169,7 +169,7 @@ static void ask_more(struct repair *r, const struct judge *j, uint64_t now_ms,
 }
 
 /* Chooses the next step from the responses received so far. */
-static void go_on(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
+static void choose_next_step(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
     CHECK(r->state != DONE);
@@ -218,17 +218,17 @@ static void on_fetched(struct repair *r, struct peer *p, struct repair_said *sai
         if (r->entry_count > 0) {
             persist_first(r, actions);
         } else {
-            go_on(r, now_ms, actions);
+            choose_next_step(r, now_ms, actions);
         }
         return;
     }
     if (r->entries_size > LIMIT_REPAIR_REPLACE_SIZE_MAX) {
         r->replace_too_long = true;
-        go_on(r, now_ms, actions);
+        choose_next_step(r, now_ms, actions);
     } else if (!repair_next_target(r, &index, &term)) {
         persist_first(r, actions);
     } else if (!repair_fetch(r, now_ms, actions)) {
-        go_on(r, now_ms, actions);
+        choose_next_step(r, now_ms, actions);
     }
 }
 
@@ -261,7 +261,7 @@ static enum err_code on_message(struct repair *r, const struct repair_event *eve
     p->said = said;
     p->answered = true;
     if (r->state == ASKING || r->state == WAITING) {
-        go_on(r, event->now_ms, actions);
+        choose_next_step(r, event->now_ms, actions);
     }
     return ERR_OK;
 }
@@ -278,7 +278,7 @@ static void on_filled(struct repair *r, uint64_t now_ms, struct repair_actions *
         slot_runs_rescan(&r->own, &r->log, first, last);
         repair_learn_configurations(r);
         r->status.filled += r->entry_count;
-        go_on(r, now_ms, actions);
+        choose_next_step(r, now_ms, actions);
         return;
     }
     repair_drop_configurations(r, r->verdict.index);
@@ -312,7 +312,7 @@ static void on_installed(struct repair *r, const struct repair_event *event,
         if (p != NULL) {
             p->fruitless = true;
         }
-        go_on(r, event->now_ms, actions);
+        choose_next_step(r, event->now_ms, actions);
         return;
     }
     CHECK(event->index >= r->verdict.index);
@@ -362,7 +362,7 @@ static void on_peers(struct repair *r, const struct repair_event *event,
         r->idle = 0;
         ask_again(r, event->now_ms, actions);
     } else if (r->state == ASKING || (source != NULL && !source->connected)) {
-        go_on(r, event->now_ms, actions);
+        choose_next_step(r, event->now_ms, actions);
     }
 }
 
@@ -389,7 +389,7 @@ static void on_tick(struct repair *r, uint64_t now_ms, struct repair_actions *ac
     } else {
         r->timed_out = true;
     }
-    go_on(r, now_ms, actions);
+    choose_next_step(r, now_ms, actions);
 }
 
 /* ---- the interface ---- */

@@ -503,7 +503,7 @@ static enum err_code settle(struct recovery *r, struct err *e)
     return code == ERR_OK ? wal_directory_settle_headers(&r->directory, r->w, e) : code;
 }
 
-static enum err_code go_on(struct recovery *r, struct err *e)
+static enum err_code resume_writing(struct recovery *r, struct err *e)
 {
     CHECK(r->w->set.count > 0);
     CHECK(!r->w->writer.broken);
@@ -617,7 +617,7 @@ static enum err_code recover(struct recovery *r, struct err *e)
         code = settle(r, e);
     }
     if (code == ERR_OK) {
-        code = go_on(r, e);
+        code = resume_writing(r, e);
     }
     if (code == ERR_OK) {
         wal_holes_rebuild(&r->w->holes, &r->w->table);

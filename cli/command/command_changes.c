@@ -145,11 +145,6 @@ struct consumer {
     struct buf line; /* the pieces of a long change so far */
 };
 
-static uint64_t now_ms(void)
-{
-    return io_monotonic_us(io_posix()) / 1000;
-}
-
 static bool is_finished(const struct consumer *c)
 {
     return interrupted != 0 || (!c->follow && c->connected && c->complete_lsn >= c->end_lsn);
@@ -199,7 +194,7 @@ static enum cluster_wish take_response(void *context, struct bytes message)
     }
     c->connected = true;
     c->heard = true;
-    c->wants_pause = now_ms() >= c->confirm_ms;
+    c->wants_pause = io_posix_now_ms() >= c->confirm_ms;
     bool goes_on = true;
     for (size_t i = 0; i < r->n_changes && goes_on; i++) {
         goes_on = print_change(c, r->changes[i]);
@@ -219,7 +214,7 @@ static enum err_code read_stream(struct consumer *c, struct err *e)
                                          CLUSTER_RESUMED};
     buf_reset(&c->line);
     c->heard = false;
-    c->confirm_ms = now_ms() + CONFIRM_MS;
+    c->confirm_ms = io_posix_now_ms() + CONFIRM_MS;
     enum err_code code = cluster_stream(c->cli->cluster, &call, take_response, c, e);
     buf_deinit(&request);
     if (c->malformed) {

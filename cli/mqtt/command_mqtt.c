@@ -55,14 +55,9 @@ static void on_signal(int number)
     interrupted = 1;
 }
 
-static uint64_t now_ms(void)
-{
-    return io_monotonic_us(io_posix()) / 1000;
-}
-
 static void pause_for(struct subscriber *s, uint64_t ms)
 {
-    for (uint64_t end = now_ms() + ms; interrupted == 0 && now_ms() < end;) {
+    for (uint64_t end = io_posix_now_ms() + ms; interrupted == 0 && io_posix_now_ms() < end;) {
         cluster_wait(s->cli->cluster, PAUSE_FIRST_MS);
     }
 }
@@ -77,9 +72,9 @@ static int64_t log_time(void *context)
 
 static bool may_warn(struct subscriber *s, enum warning kind)
 {
-    bool is_due = now_ms() >= s->warn_from_ms[kind];
+    bool is_due = io_posix_now_ms() >= s->warn_from_ms[kind];
     if (is_due) {
-        s->warn_from_ms[kind] = now_ms() + REPEAT_LOG_MS;
+        s->warn_from_ms[kind] = io_posix_now_ms() + REPEAT_LOG_MS;
     }
     return is_due;
 }
@@ -89,7 +84,7 @@ static bool may_warn(struct subscriber *s, enum warning kind)
 static void log_further_rejects(struct subscriber *s)
 {
     uint64_t total = s->metrics.values[MQTT_REJECTED];
-    if (total > s->rejects_logged && now_ms() >= s->warn_from_ms[WARNING_REJECTED]) {
+    if (total > s->rejects_logged && io_posix_now_ms() >= s->warn_from_ms[WARNING_REJECTED]) {
         s->rejects_logged = total;
         log_warn(&s->log, "mqtt", "mqtt-more-rejected", "total=%" PRIu64 " file=\"%s\"", total,
                  s->rejects.path);
@@ -244,8 +239,9 @@ static enum err_code collect(struct subscriber *s, struct err *e)
 {
     bool has_taken = false;
     enum err_code code = mqtt_broker_receive(s->broker, IDLE_MS, &has_taken, e);
-    uint64_t end_ms = now_ms() + COLLECT_MS;
-    while (code == ERR_OK && has_taken && !mqtt_batch_is_full(s->batch) && now_ms() < end_ms) {
+    uint64_t end_ms = io_posix_now_ms() + COLLECT_MS;
+    while (code == ERR_OK && has_taken && !mqtt_batch_is_full(s->batch) &&
+           io_posix_now_ms() < end_ms) {
         code = mqtt_broker_receive(s->broker, GAP_MS, &has_taken, e);
     }
     return code;
@@ -273,7 +269,7 @@ static enum err_code leave_groups(struct subscriber *s, struct err *fault, struc
 static enum err_code serve(struct subscriber *s, struct err *fault, struct err *e)
 {
     enum err_code link = connect_broker(s, fault);
-    uint64_t begun_ms = now_ms();
+    uint64_t begun_ms = io_posix_now_ms();
     enum err_code code = store(s, e);
     while (code == ERR_OK && link == ERR_OK && interrupted == 0) {
         note_subscription(s);
@@ -295,7 +291,7 @@ static enum err_code serve(struct subscriber *s, struct err *fault, struct err *
     s->metrics.values[MQTT_BROKER_UP] = 0;
     /* Reset the backoff only after a long-lived connection. Two subscribers with the same client id
      * disconnect each other, and must slow down. */
-    s->pause_ms = now_ms() - begun_ms > PAUSE_MAX_MS ? 0 : s->pause_ms;
+    s->pause_ms = io_posix_now_ms() - begun_ms > PAUSE_MAX_MS ? 0 : s->pause_ms;
     fault->code = link;
     return code;
 }

@@ -115,11 +115,6 @@ enum err_code mqtt_broker_load(const char *library, struct err *e)
 
 /* --- callbacks --- */
 
-static uint64_t now_ms(void)
-{
-    return io_monotonic_us(io_posix()) / 1000;
-}
-
 static void read_grants(struct mqtt_broker *b, const mosquitto_property *properties)
 {
     uint8_t has_identifiers = 1;
@@ -214,7 +209,7 @@ static void on_unsubscribe(struct mosquitto *client, void *self, int id)
     (void)id;
     struct mqtt_broker *b = self;
     b->endings_pending -= b->endings_pending > 0 ? 1 : 0;
-    b->group_heard_ms = now_ms();
+    b->group_heard_ms = io_posix_now_ms();
 }
 
 static void check_subscription(struct mqtt_broker *b, struct bytes topic, uint32_t id)
@@ -224,11 +219,11 @@ static void check_subscription(struct mqtt_broker *b, struct bytes topic, uint32
             return;
         }
     }
-    if (now_ms() < b->search_from_ms || b->stale_filters.size > 0 ||
+    if (io_posix_now_ms() < b->search_from_ms || b->stale_filters.size > 0 ||
         topic.size > MQTT_TOPIC_SIZE_MAX) {
         return;
     }
-    b->search_from_ms = now_ms() + STALE_PAUSE_MS;
+    b->search_from_ms = io_posix_now_ms() + STALE_PAUSE_MS;
     mqtt_stale_put_filters(b->options.config, topic, id, &b->stale_filters);
     struct buf text = {0};
     quote_put_logged(&text, topic);
@@ -270,7 +265,7 @@ static void on_message(struct mosquitto *client, void *self, const struct mosqui
         struct topic_tags tags;
         const struct mqtt_route *route = mqtt_config_route(b->options.config, message.topic, &tags);
         if (route != NULL && route->pattern.share_size > 0) {
-            b->group_heard_ms = now_ms();
+            b->group_heard_ms = io_posix_now_ms();
         }
     }
     b->options.take(b->options.owner, &message);
@@ -425,10 +420,10 @@ static enum err_code dial(struct mqtt_broker *b, struct err *e)
 
 static enum err_code await_connection(struct mqtt_broker *b, struct err *e)
 {
-    uint64_t deadline_ms = now_ms() + CONNECT_MS;
+    uint64_t deadline_ms = io_posix_now_ms() + CONNECT_MS;
     enum err_code code = ERR_OK;
     while (code == ERR_OK && !b->is_connected) {
-        if (now_ms() >= deadline_ms) {
+        if (io_posix_now_ms() >= deadline_ms) {
             return err_set(e, ERR_UNAVAILABLE, "no response within %d ms%s", CONNECT_MS, b->detail);
         }
         if (lib.want_write(b->client)) {
@@ -561,7 +556,7 @@ enum err_code mqtt_broker_leave_groups(struct mqtt_broker *b, struct err *e)
     const struct mqtt_config *config = b->options.config;
     enum err_code code = ERR_OK;
     b->is_leaving_groups = true;
-    b->group_heard_ms = now_ms();
+    b->group_heard_ms = io_posix_now_ms();
     for (size_t i = 0; code == ERR_OK && i < config->route_count; i++) {
         if (config->routes[i].pattern.share_size > 0) {
             code = unsubscribe(b, config->routes[i].pattern.filter, e);
@@ -573,22 +568,22 @@ enum err_code mqtt_broker_leave_groups(struct mqtt_broker *b, struct err *e)
 bool mqtt_broker_has_left_groups(const struct mqtt_broker *b)
 {
     return b->is_leaving_groups && b->endings_pending == 0 &&
-           now_ms() - b->group_heard_ms >= QUIET_MS;
+           io_posix_now_ms() - b->group_heard_ms >= QUIET_MS;
 }
 
 enum err_code mqtt_broker_acknowledge(struct mqtt_broker *b, struct err *e)
 {
     if (b->is_leaving_groups && b->endings_pending > 0 &&
-        now_ms() - b->group_heard_ms > CONNECT_MS) {
+        io_posix_now_ms() - b->group_heard_ms > CONNECT_MS) {
         return err_set(e, ERR_UNAVAILABLE, "no response within %d ms", CONNECT_MS);
     }
     enum err_code code = end_stale_subscriptions(b, e);
     if (code == ERR_OK) {
         code = check(b, lib.loop_misc(b->client), e);
     }
-    uint64_t deadline_ms = now_ms() + CONNECT_MS;
+    uint64_t deadline_ms = io_posix_now_ms() + CONNECT_MS;
     while (code == ERR_OK && lib.want_write(b->client)) {
-        if (now_ms() >= deadline_ms) {
+        if (io_posix_now_ms() >= deadline_ms) {
             return err_set(e, ERR_UNAVAILABLE, "the broker has read nothing for %d ms", CONNECT_MS);
         }
         code = await(lib.socket(b->client), POLLOUT, STEP_MS) ? flush(b, e) : ERR_OK;
@@ -607,9 +602,9 @@ void mqtt_broker_leave(struct mqtt_broker *b)
     }
     (void)lib.disconnect(b->client);
     (void)lib.loop_write(b->client, 1);
-    uint64_t deadline_ms = now_ms() + LEAVE_MS;
+    uint64_t deadline_ms = io_posix_now_ms() + LEAVE_MS;
     char unread[4096];
-    while (now_ms() < deadline_ms) {
+    while (io_posix_now_ms() < deadline_ms) {
         if (await(fd, POLLIN, STEP_MS) && read(fd, unread, sizeof unread) <= 0) {
             break;
         }

@@ -12,4 +12,10 @@ struct io *io_posix(void);
  * or the next file or socket could get one of those descriptors. */
 void io_posix_fill_standard(void);
 
+/* The monotonic clock. */
+static inline uint64_t io_posix_now_ms(void)
+{
+    return io_monotonic_us(io_posix()) / 1000;
+}
+
 #endif

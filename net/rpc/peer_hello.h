@@ -50,7 +50,8 @@ struct peer_refusal {
 struct peer_welcome {
     bool accepted;
     bool duplicate; /* not accepted, because the two nodes already have a link */
-    /* If not 0, the start_counter of an earlier run of the peer. The decision waits until the peer sends the nonce of that run. */
+    /* If not 0, the start_counter of an earlier run of the peer. The decision waits until the
+     * peer sends the nonce of that run. */
     uint64_t ask_nonce_of;
     struct peer_refusal refusal;
     bool has_hello;

@@ -19,16 +19,6 @@ static void copy_text(char *dst, size_t dst_size, const char *text)
     memcpy(dst, text, size + 1);
 }
 
-static bool is_in(uint64_t id, const uint64_t *ids, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* --- sending a hello --- */
 
 void identity_hello_make(const struct identity_self *self, uint64_t ask_nonce_of,
@@ -336,9 +326,9 @@ enum identity_fate identity_judge_refusal(const struct identity_standing *standi
         return fate_as(text, IDENTITY_GO_ON, "refused because of start %" PRIu64 ", our own",
                        refusal->seen_counter);
     }
-    bool voter = is_in(s->directory_id, standing->voters, standing->voter_count);
-    bool may_refuse =
-        refuser_id != s->directory_id && is_in(refuser_id, standing->voters, standing->voter_count);
+    bool voter = directory_id_is_in(s->directory_id, standing->voters, standing->voter_count);
+    bool may_refuse = refuser_id != s->directory_id &&
+                      directory_id_is_in(refuser_id, standing->voters, standing->voter_count);
     if (voter && !may_refuse) {
         return fate_as(text, IDENTITY_GO_ON, "refused by %016" PRIx64 ", which is no voter here",
                        refuser_id);
@@ -358,7 +348,7 @@ void identity_gate_init(struct identity_gate *g, uint64_t own_id, const uint64_t
     CHECK(voter_count <= LIMIT_VOTERS_MAX);
     memset(g, 0, sizeof *g);
     g->deadline_ms = deadline_ms;
-    if (!is_in(own_id, voters, voter_count)) {
+    if (!directory_id_is_in(own_id, voters, voter_count)) {
         return;
     }
     for (size_t i = 0; i < voter_count; i++) {

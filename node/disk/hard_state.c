@@ -389,16 +389,6 @@ void hard_state_close(struct hard_state_file *f)
 
 /* --- changes in memory --- */
 
-static bool is_in(uint64_t id, const uint64_t *ids, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (ids[i] == id) {
-            return true;
-        }
-    }
-    return false;
-}
-
 struct members {
     size_t count;
     uint64_t ids[2 * LIMIT_NODES_MAX];
@@ -431,7 +421,7 @@ static bool is_pinned(const struct hard_state *s, uint64_t counter, const struct
         const struct hard_state_seen *seen = &s->seen[i];
         bool asks = seen->welcomed == counter || seen->welcomed + 1 == counter;
         if (asks && !seen->removed &&
-            (by == NULL || is_in(seen->directory_id, by->ids, by->count))) {
+            (by == NULL || directory_id_is_in(seen->directory_id, by->ids, by->count))) {
             return true;
         }
     }
@@ -459,7 +449,7 @@ static uint64_t distance_from_members(const struct hard_state *s, uint64_t count
         const struct hard_state_seen *seen = &s->seen[i];
         if (seen->welcomed != 0 && seen->welcomed <= counter &&
             counter - seen->welcomed < distance && !seen->removed &&
-            is_in(seen->directory_id, members->ids, members->count)) {
+            directory_id_is_in(seen->directory_id, members->ids, members->count)) {
             distance = counter - seen->welcomed;
         }
     }
@@ -558,7 +548,8 @@ static struct hard_state_seen *forgettable(struct hard_state *s, const uint64_t 
     find_members(s, &own);
     for (size_t i = 0; i < s->seen_count; i++) {
         uint64_t id = s->seen[i].directory_id;
-        if (!is_in(id, members, member_count) && !is_in(id, own.ids, own.count)) {
+        if (!directory_id_is_in(id, members, member_count) &&
+            !directory_id_is_in(id, own.ids, own.count)) {
             return &s->seen[i];
         }
     }

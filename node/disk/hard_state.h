@@ -160,4 +160,14 @@ MUST_CHECK enum err_code hard_state_see(struct hard_state *s, const struct hard_
 void hard_state_encode(const struct hard_state *s, struct buf *out);
 MUST_CHECK enum err_code hard_state_decode(struct bytes b, struct hard_state *out, struct err *e);
 
+static inline bool directory_id_is_in(uint64_t id, const uint64_t *ids, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 #endif

@@ -102,7 +102,7 @@ static void begin(struct tsdb_scrub *s, const struct part_info *info)
     s->index_from = info->index_from;
 }
 
-static void go_on(struct tsdb_scrub *s, const struct part_info *info)
+static void move_past_part(struct tsdb_scrub *s, const struct part_info *info)
 {
     begin(s, info);
     s->index_from = info->index_from + 1;
@@ -132,7 +132,7 @@ static size_t read_some(struct tsdb_scrub *s, struct part *p, size_t size_max)
         }
     }
     if (s->offset == info->size || part_is_damaged(p)) {
-        go_on(s, info);
+        move_past_part(s, info);
     }
     return size;
 }

@@ -26,7 +26,8 @@ struct refresh_wakes {
 /* Sets the bounds for a slice of the table. There are none while retirement is off. */
 void refresh_wakes_set_bounds(struct refresh_wakes *w, const struct tsdb_view *v,
                               const struct table *source);
-/* Charges the waking of an ended series to this round's budget. Returns false if the budget is spent, so that the series must wait for the next round. */
+/* Charges the waking of an ended series to this round's budget. Returns false if the budget is
+ * spent, so that the series must wait for the next round. */
 bool refresh_wakes_take(struct refresh_wakes *w, const struct series *s);
 
 #endif

@@ -240,7 +240,7 @@ static uint64_t find_giver(const struct member *m, const struct install *t)
 
 /* Requests the current file from the same peer as before, or from the next one if that peer is
  * unusable. */
-static void go_on(struct member *m, struct install *t)
+static void request_current_file(struct member *m, struct install *t)
 {
     if (t->giver == 0 || is_refused(t, t->giver) || !member_peer_connected(m, t->giver)) {
         t->giver = find_giver(m, t);
@@ -381,7 +381,7 @@ static void done_files(struct job *job)
             }
             t->state = INSTALL_FILES;
             take_progress(m, t, j);
-            go_on(m, t);
+            request_current_file(m, t);
         } else {
             t->state = INSTALL_SWAP;
             t->index = j->index;
@@ -417,7 +417,7 @@ static bool is_response(struct member *m, struct install *t,
         abandon(m, "the peer no longer has it");
     } else {
         refuse(t);
-        go_on(m, t);
+        request_current_file(m, t);
     }
     return false;
 }
@@ -667,7 +667,7 @@ void member_install_tick(struct member *m)
             refuse(t);
         }
         if (time_ms >= t->ask_ms || !member_peer_connected(m, t->giver)) {
-            go_on(m, t);
+            request_current_file(m, t);
         }
         break;
     case INSTALL_SWAP:

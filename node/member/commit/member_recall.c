@@ -191,7 +191,7 @@ static void work_pin(struct job *job)
 
 static void done_pin(struct job *job);
 
-static void go_on(struct member *m)
+static void start_next_recall(struct member *m)
 {
     struct member_recall *x = &m->proposer.recall;
     if (x->state != RECALL_IDLE) {
@@ -225,7 +225,7 @@ static void done_proposal(struct member_request *request, const struct member_re
         member_reply_error(r, reply->code == ERR_UNKNOWN_OUTCOME ? ERR_UNAVAILABLE : reply->code,
                            "%s", reply->text);
     }
-    go_on(request->member);
+    start_next_recall(request->member);
 }
 
 static void use_steps(struct member *m, struct refused_write *w, struct member_request *r)
@@ -249,7 +249,7 @@ static void use_steps(struct member *m, struct refused_write *w, struct member_r
     } else if (w->code == ERR_UNAVAILABLE) {
         fail_all(x, w->err.text);
     } else if (w->code != ERR_CANCELLED) {
-        /* After a cancelled read, go_on() replies or reads again. */
+        /* After a cancelled read, start_next_recall() replies or reads again. */
         if (w->code == ERR_CORRUPT || w->code == ERR_IO) {
             member_damage_seen(m);
         }
@@ -267,7 +267,7 @@ static void end_read(struct refused_write *w, bool go)
     } else {
         set_state(&m->proposer.recall, RECALL_IDLE);
     }
-    go_on(m);
+    start_next_recall(m);
 }
 
 static void done_read(struct job *job)
@@ -314,7 +314,7 @@ bool member_recall_take(struct member *m, const struct logged_command *command,
     x->last = w;
     x->size += size;
     request_list_push(&x->waiting, r);
-    go_on(m);
+    start_next_recall(m);
     return true;
 }
 

@@ -212,7 +212,7 @@ static void pin(struct stream *s)
     call_submit(&s->call, LANE_APPLY, work_pin, done_job);
 }
 
-static void go_on(struct stream *s)
+static void continue_stream(struct stream *s)
 {
     if (s->caught_up && !s->follow) {
         call_end_stream(&s->call);
@@ -234,14 +234,14 @@ static void send_response(struct stream *s)
     s->call.job_out = false;
     set_state(s, SENDING);
     if (!call_is_over(&s->call)) {
-        go_on(s);
+        continue_stream(s);
     }
 }
 
 static void on_writable(struct call *c)
 {
     if (((struct stream *)c)->state == SENDING) {
-        go_on((struct stream *)c);
+        continue_stream((struct stream *)c);
     }
 }
 
