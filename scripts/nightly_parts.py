@@ -119,6 +119,8 @@ PARTS = [
                       {"": SIM_SEEDS or 6000, "--nodes 1": (SIM_SEEDS or 6000) // 4 + 1})]),
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
          build_with_releases("dev"), [tests(30, 20, ctest("dev", "-L nightly"))]),
+    Part("clients", "the client-side tests of the last release", build("dev"), [
+        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
          [simulate(3, 300, {"--tables": 3000, "--slow-links --tables": 500,
                             "--slow-links": 2000})]),
@@ -191,5 +193,5 @@ PARTS = [
     Part("arm64", "unit tests and a mixed cluster under QEMU", [], [
         Command(15, 500, "tests", "scripts/test-arm64", built=r"^build \(arm64\): \d+ s")]),
     Part("machine", "the package in a virtual machine, with systemd and power cuts", [], [
-        Command(15, 20, "tests", "scripts/test-machine", built=r"^Linux \d")]),
+        Command(8, 20, "tests", "scripts/test-machine", built=r"^Linux \d")]),
 ]

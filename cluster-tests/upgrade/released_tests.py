@@ -1,0 +1,68 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Runs the client-side tests of release 0.4.0: released_tests.py PROGRAMS [ctest options]
+
+The release's Python tests stand for the programs that users have written, and must pass with
+today's programs. DIFFERENCES has the only edits to them. CHANGELOG.md names the cause of each.
+"""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+from harness import ROOT, take_programs
+from harness.upgrade_cluster import COMMITS, execute
+
+# C programs, and tests of the release's own pages, images, file formats and upgrades.
+EXCLUDED = (r"^cluster\.(cluster-tests|life|tls.failover|upgrade|docker|console|demo|"
+            r"manual.(readme|tutorial|metrics))")
+KEEP_NOTHING = '("SET CLUSTER SETTING ts.checkpoint.keep = 0")'
+# A file, a pattern and its replacement.
+DIFFERENCES = [
+    # Kept checkpoints hold dropped and deleted rows for a day.
+    ("backup.py", r"(?=load\(node, 0, 40000\))", f"node.psql{KEEP_NOTHING}; "),
+    ("sql_bank.py", r'(?<=autovacuum = off"\))', f"; connection.execute{KEEP_NOTHING}"),
+    # Requests that were refused now work.
+    ("influxql.py", r'.*400, "(SELECT INTO is not|materialized view"|two requests").*', ""),
+    ("json_tables.py", '"n/a"', '"low"'),
+    # A query says when it misses expired times.
+    ("sql-clients/test_downsampling.py", r"(?<=deletes the rows before \.\*\\n)(?=\)\{2\})",
+     r"(NOTICE: .* reaches expired times .*\\n)?"),
+    ("metrics/test_promql.py", r"(START \+ 3 \* HOUR\)), \(\{\}, \[\]\)", r"\1[0], {}"),
+    # Messages use PostgreSQL's term.
+    ("sql_users.py", "has no right", "has no privilege"),
+    ("mqtt.py", "has no right", "has no privilege"),
+    # There are more methods and metrics than the release's lists have.
+    ("test_login.py", r"assertEqual(?=\(set\(matrix.CALLS\))", "assertLessEqual"),
+    ("mqtt.py", 'ROOT / "docs/reference/mqtt.md"', f'ROOT / "{ROOT}/docs/reference/mqtt.md"'),
+]
+
+
+def prepare(folder, programs):
+    execute("git", "-C", ROOT, "archive", f"--output={folder}/source.tar", COMMITS["0.4.0"])
+    execute("tar", "-xf", folder / "source.tar", "-C", folder)
+    for name, pattern, replacement in DIFFERENCES:
+        path = folder / "cluster-tests" / name
+        text, count = re.subn(pattern, replacement, path.read_text())
+        assert count > 0, f"{name} lacks {pattern}"
+        path.write_text(text)
+    (folder / "build/dev").mkdir(parents=True)
+    (folder / "build/dev/bin").symlink_to(programs)
+    execute("cmake", "-S", folder, "--preset", "dev")
+
+
+def main():
+    programs = take_programs()
+    # The release has its own harness, and limits the memory of a node with ulimit.
+    del os.environ["PYTHONPATH"], os.environ["TIDEMARK_MEMORY"]
+    with tempfile.TemporaryDirectory(prefix="tidemark-release-") as folder:
+        prepare(pathlib.Path(folder), programs)
+        return subprocess.call(
+            ["ctest", "--preset", "dev", "-L", "^cluster$", "-LE", "nightly", "-E", EXCLUDED,
+             "--parallel", str(2 * os.cpu_count()), *sys.argv[1:]], cwd=folder)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
