@@ -11,11 +11,13 @@ PATH_LINE = re.compile(r'^(#include ".*|#(ifndef|define) TIDEMARK_\w+_H|HeaderFi
 
 
 def code_of(text: str) -> str:
-    """A C file or the linter's configuration, without C comments, paths and layout."""
+    """A C file or the linter's configuration, without C comments, paths and layout. The number
+    of includes counts, because a build in groups can overlook a missing one."""
     def kept(found: re.Match[str]) -> str:
         return found[0] if not found[0].startswith("/") or "NOLINT" in found[0] else ""
 
-    return "".join(STRING_OR_COMMENT.sub(kept, PATH_LINE.sub("", text)).split())
+    code = "".join(STRING_OR_COMMENT.sub(kept, PATH_LINE.sub("", text)).split())
+    return code + "#" * text.count("#include")
 
 
 def changed_files(tree: Tree, base: str) -> set[str]:

@@ -85,7 +85,7 @@ def sources_of(entry: dict[str, str]) -> list[tuple[str, list[str]]]:
         return [(entry["file"], arguments)]
     with open(entry["file"], encoding="utf-8") as group:
         sources = re.findall(r'^#include "(.*)"', group.read(), re.MULTILINE)
-    return [(source, [*arguments[:-1], "-Wshadow", source]) for source in sources]
+    return [(source, [*arguments[:-1], "-Werror=shadow", source]) for source in sources]
 
 
 def changed_sources(tree, commands):

@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # Compiles the sources of a target in groups. Much of a first build goes to starting the compiler
 # and reading the same headers, which a group does once. However, a rebuild after an edit is slower,
-# and only clang-tidy notices a missing #include. TIDEMARK_UNITY therefore chooses the targets.
+# clones do not share the cached objects, and only clang-tidy notices a missing #include.
+# TIDEMARK_UNITY therefore chooses the targets.
 
 function(tidemark_unity target)
     find_program(TIDEMARK_PYTHON python3 HINTS /usr/bin REQUIRED)

@@ -73,7 +73,8 @@ def files_of(source: str, folders: tuple[str, ...]) -> dict[str, File]:
 
 def must_be_alone(file: File) -> bool:
     """A macro such as _GNU_SOURCE must come before the first system header."""
-    return any(macro.startswith("_") for macro in file.macros) or bool(file.names & SYSTEM_NAMES)
+    return (any(macro.startswith(("_", "ZLIB_", "PCRE2_", "XXH_")) for macro in file.macros)
+            or bool(file.names & SYSTEM_NAMES))
 
 
 @dataclasses.dataclass
