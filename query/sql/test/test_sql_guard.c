@@ -166,6 +166,8 @@ static void expect_timeout(const char *text)
     struct sql_fixture f;
     sql_fixture_open(&f);
     uint64_t deadline_ms = cpu_ms() + 150;
+    /* A fast machine would reach the default limit before the deadline. */
+    f.settings.memory_limit = (size_t)4096 * LIMIT_MIB;
     f.settings.session = &deadline_ms;
     f.settings.interrupted = time_out;
     test_str(sql_fixture_run(&f, bytes_str(text)), "ERROR 57014", text, TEST_HERE(false));
