@@ -167,7 +167,7 @@ cluster_python_test(sql-model-keep sql-model/model.py LONG SKIP_CODE
     ARGS --only keeping --seeds 1)
 # The threads of queries and of cold reads. The gate runs this test only under ThreadSanitizer.
 cluster_python_test(sql-model-threads sql-model/model.py SERIAL SKIP_CODE LABELS nightly
-    ARGS --tier --mode parallel --first 1 --seeds 2)
+    ARGS --tier --mode parallel --first 1 --seeds 2 --jobs 2)
 tidemark_threaded(cluster.sql-model-threads tidemarkd tidemark)
 cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIMEOUT 3600)
 
