@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/states/sample_views.h"
 
+#include "sql/sql.h"
 #include "sql/test/tables_fixture.h"
 
 #define VIEW(name, aggregates)                                                                     \
