@@ -89,11 +89,13 @@ static void begin(struct run *r, struct loss loss)
     r->leader = cluster_wait_healthy(r->c);
     r->follower = (r->leader + 1) % 3;
     r->third = (r->leader + 2) % 3;
-    log_place_find(r->c, r->follower, "raft", &r->before);
-    REQUIRE_OK(io_read_file(io_posix(), r->before.path, SEGMENT_SIZE, &r->segment, &e));
+    /* The follower may still be writing its last entry. The position record is copied first,
+     * because a record that is ahead of the copied log would prove the loss. */
     position_path(r, path);
     enum err_code code = io_read_file(io_posix(), path, SEGMENT_SIZE, &r->position, NULL);
     EXPECT(code == ERR_OK || code == ERR_NOT_FOUND); /* release 0.1.0 has none */
+    log_place_find(r->c, r->follower, "raft", &r->before);
+    REQUIRE_OK(io_read_file(io_posix(), r->before.path, SEGMENT_SIZE, &r->segment, &e));
 }
 
 static void finish(struct run *r)
