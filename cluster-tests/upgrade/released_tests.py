@@ -27,6 +27,10 @@ DIFFERENCES = [
     # Requests that were refused now work.
     ("influxql.py", r'.*400, "(SELECT INTO is not|materialized view"|two requests").*', ""),
     ("json_tables.py", '"n/a"', '"low"'),
+    # Windows spill to disk, and omitted columns take no memory.
+    ("memory_limits.py", r"max\((repeat\(n::text, 999\))\) OVER \(\)",
+     r"mode() WITHIN GROUP (ORDER BY \1)"),
+    ("memory_limits.py", "def test_the_smallest_voter", "def omitted_the_smallest_voter"),
     # A query says when it misses expired times.
     ("sql-clients/test_downsampling.py", r"(?<=deletes the rows before \.\*\\n)(?=\)\{2\})",
      r"(NOTICE: .* reaches expired times .*\\n)?"),
@@ -55,8 +59,7 @@ def prepare(folder, programs):
 
 def main():
     programs = take_programs()
-    # The release has its own harness, and limits the memory of a node with ulimit.
-    del os.environ["PYTHONPATH"], os.environ["TIDEMARK_MEMORY"]
+    del os.environ["PYTHONPATH"]  # the release has its own harness
     with tempfile.TemporaryDirectory(prefix="tidemark-release-") as folder:
         prepare(pathlib.Path(folder), programs)
         return subprocess.call(
