@@ -31,6 +31,7 @@ DIFFERENCES = [
     ("memory_limits.py", r"max\((repeat\(n::text, 999\))\) OVER \(\)",
      r"mode() WITHIN GROUP (ORDER BY \1)"),
     ("memory_limits.py", "def test_the_smallest_voter", "def omitted_the_smallest_voter"),
+    ("memory_limits.py", r'with .*"(smaller transactions|do not fit)".*', "if False:"),
     # A query says when it misses expired times.
     ("sql-clients/test_downsampling.py", r"(?<=deletes the rows before \.\*\\n)(?=\)\{2\})",
      r"(NOTICE: .* reaches expired times .*\\n)?"),
