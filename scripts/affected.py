@@ -26,6 +26,7 @@ def may_reach_simulator(tree: Tree, files: list[File]) -> bool:
     listed = subprocess.run(["nm", "--debug-syms", "--just-symbols", *SIMULATORS], cwd=tree.root,
                             capture_output=True, text=True, check=False)
     names = set(listed.stdout.split())
+    # Every simulator links member.c. Without that name, the table does not list single sources.
     if listed.returncode != 0 or "member.c" not in names:
         return True
     return any(file.name in names for file in files)

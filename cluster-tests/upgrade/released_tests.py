@@ -2,7 +2,7 @@
 """Runs the client-side tests of release 0.4.0: released_tests.py PROGRAMS [ctest options]
 
 The release's Python tests stand for the programs that users have written, and must pass with
-today's programs. DIFFERENCES has the only edits to them. CHANGELOG.md names the cause of each.
+today's programs. DIFFERENCES has the only edits to them, each with its cause.
 """
 
 import os

@@ -38,7 +38,7 @@ endif()
 
 # Objects name their sources from the project's root on, wherever that is: all clones
 # share one cache, and a failed CHECK reads "wal/wal.c:12". ccache makes paths relative
-# to the build directory. gcov needs them whole.
+# to the build directory. gcov needs them whole. Groups (TidemarkUnity.cmake) are not shared.
 if(NOT TIDEMARK_COVERAGE)
     file(RELATIVE_PATH to_root "${CMAKE_BINARY_DIR}" "${CMAKE_SOURCE_DIR}")
     add_compile_options("-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=" "-fmacro-prefix-map=${to_root}=")

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Deletes the files that no checkpoint needs, and verifies the files of a checkpoint. */
+/* Deletes the files that no checkpoint needs. */
 #include <inttypes.h>
 #include <stdlib.h>
 
