@@ -13,7 +13,8 @@ struct last_rows;
 struct part_cache;
 struct part_list;
 
-/* Evicts all cache items except those of the parts in 'lists', whether local or cold. */
+/* Keeps only the items of the parts in 'lists', whether local or cold. The caches of blocks and
+ * columns also lose their idle items (part_cache.h). */
 void cache_sweep(struct part_cache *blocks, struct part_cache *columns, struct last_rows *last_rows,
                  const struct part_list *lists, size_t list_count);
 

@@ -129,6 +129,7 @@ struct cached *part_cache_find(struct part_cache *c, const struct cache_key *key
     if (item != NULL) {
         (void)atomic_fetch_add_explicit(&item->references, 1, memory_order_relaxed);
         item->was_found = true;
+        item->idle_sweeps = 0;
     }
     (void)pthread_mutex_unlock(&s->mutex);
     return item;
@@ -183,6 +184,7 @@ void part_cache_put(struct part_cache *c, struct cached *item)
     struct cached **link = find_link(s, &item->key);
     if (*link == NULL) {
         atomic_init(&item->references, 2);
+        item->idle_sweeps = 0;
         item->next_in_list = NULL;
         *link = item;
         become_newest(s, item);
@@ -224,7 +226,8 @@ void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, s
         struct cached *item = s->newest;
         while (item != NULL) {
             struct cached *older = item->older;
-            if (!keeps(context, item->key.part)) {
+            item->idle_sweeps++;
+            if (item->idle_sweeps > PART_CACHE_IDLE_SWEEPS_MAX || !keeps(context, item->key.part)) {
                 evict(s, item);
             }
             item = older;

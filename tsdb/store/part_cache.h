@@ -4,7 +4,8 @@
  *
  * Parts are immutable, so nothing invalidates an item. The cache evicts the oldest items beyond its
  * size limit, but gives a second chance to those that were found. A sweep evicts those of parts that
- * are gone. An item lives on while a reader holds a reference. Any thread. */
+ * are gone, and those that are no longer read. An item lives on while a reader holds a reference.
+ * Any thread. */
 #ifndef TIDEMARK_TSDB_STORE_PART_CACHE_H
 #define TIDEMARK_TSDB_STORE_PART_CACHE_H
 
@@ -13,6 +14,9 @@
 #include <stddef.h>
 
 #include "base/hash.h"
+
+/* An unread item survives this many sweeps, which take an hour at the default checkpoint interval. */
+enum { PART_CACHE_IDLE_SWEEPS_MAX = 60 };
 
 struct cache_key {
     struct hash128 part; /* content hash of the part */
@@ -29,6 +33,7 @@ struct cached {
     atomic_uint references;
     /* The remaining fields are private to the cache. */
     bool was_found;
+    uint8_t idle_sweeps; /* since it was last put or found */
     struct cached *next_in_list, *newer, *older;
 };
 
@@ -45,7 +50,7 @@ void part_cache_put(struct part_cache *c, struct cached *item);
 void part_cache_remove(struct part_cache *c, struct cached *item);
 size_t part_cache_size(struct part_cache *c); /* bytes */
 size_t part_cache_limit(const struct part_cache *c);
-/* Evicts the items of the parts that 'keeps' rejects. It calls 'keeps' with a lock held. */
+/* Evicts idle items, and those of the parts that 'keeps' rejects. 'keeps' runs with a lock held. */
 void part_cache_sweep(struct part_cache *c, bool (*keeps)(const void *context, struct hash128 part),
                       const void *context);
 

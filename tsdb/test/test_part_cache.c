@@ -77,3 +77,23 @@ TEST(part_cache, an_overdrawn_pool_takes_back_three_quarters)
     memory_pool_set_budget(0);
     part_cache_close(c);
 }
+
+static bool keeps_every_part(const void *context, struct hash128 part)
+{
+    (void)context;
+    (void)part;
+    return true;
+}
+
+TEST(part_cache, sweeps_evict_an_item_that_is_no_longer_read)
+{
+    struct part_cache *c = part_cache_new(CACHE_SIZE);
+    cached_unref(put(c, 1, ITEM_SIZE));
+    cached_unref(put(c, 2, ITEM_SIZE));
+    for (unsigned i = 1; i < 10 * PART_CACHE_IDLE_SWEEPS_MAX; i++) {
+        part_cache_sweep(c, keeps_every_part, NULL);
+        EXPECT(has(c, 1));
+        EXPECT_UINT(part_cache_size(c) / ITEM_SIZE, i <= PART_CACHE_IDLE_SWEEPS_MAX ? 2 : 1);
+    }
+    part_cache_close(c);
+}
