@@ -52,7 +52,7 @@ def parse_arguments():
     parser.add_argument("--seed", type=int, default=random.randrange(10**9),
                         help="repeats the random choices, but not the timing")
     parser.add_argument("--keep", metavar="DIR", type=pathlib.Path,
-                        help="save the logs, the interruptions and the samples in this directory")
+                        help="save the logs, the interruptions and the samples here each minute")
     options = parser.parse_args()
     options.days = options.days or min(max(int(options.seconds / DAY_SECONDS), DAYS_MIN), DAYS_MAX)
     if not DAYS_MIN <= options.days <= DAYS_MAX:
@@ -95,7 +95,7 @@ def measure_copies(cluster, node):
             "disk MiB": copies["disk MiB"] - node["cold MiB"]}
 
 
-def watch(cluster, clock, lanes, samples):
+def watch(cluster, clock, lanes, samples, folder):
     """Measures until the time is over. 'samples' gets a list for each subject and measurement."""
     progress = PROGRESS_SECONDS
     while clock.wait_until(clock.now() + SAMPLE_SECONDS):
@@ -113,6 +113,8 @@ def watch(cluster, clock, lanes, samples):
         if clock.now() >= progress:
             progress += PROGRESS_SECONDS
             print_progress(cluster, clock, lanes, measured)
+            if folder:
+                save(cluster, lanes, samples, folder)
 
 
 def print_progress(cluster, clock, lanes, measured):
@@ -233,9 +235,11 @@ def save(cluster, lanes, samples, folder):
     (folder / "interruptions.txt").write_text("".join(
         f"{feature.name} {message}\n"
         for lane in lanes for feature in lane.features for message in feature.interruptions))
+    durations = {(f.name, "microseconds"): [(second, 1e6 * value) for second, value in f.durations]
+                 for lane in lanes for f in lane.features}
     (folder / "samples.csv").write_text("".join(
         f"{subject},{name},{second:.0f},{value:.0f}\n"
-        for (subject, name), pairs in samples.items() for second, value in pairs))
+        for (subject, name), pairs in (samples | durations).items() for second, value in pairs))
 
 
 def soak(cluster, options, stack):
@@ -254,7 +258,7 @@ def soak(cluster, options, stack):
         kills = pool.submit(cluster.run_kills, clock)
         kills.add_done_callback(lambda _: clock.stopped.set())
         try:
-            watch(cluster, clock, lanes, samples)
+            watch(cluster, clock, lanes, samples, options.keep)
         finally:
             clock.stopped.set()
     kills.result()
