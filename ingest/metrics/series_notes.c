@@ -3,6 +3,8 @@
  * oldest time. */
 #include "ingest/metrics/series_notes.h"
 
+#include <string.h>
+
 #include "base/mem.h"
 
 enum { BUCKET_SLOTS = 8 };
@@ -36,6 +38,14 @@ static struct series_note_slot *find_slot(struct series_note_slot *slots, uint64
     return oldest;
 }
 
+/* Touches all pages at once. Otherwise each new series would add a page to the resident memory,
+ * which looks like a leak until the table is full. */
+static struct series_note_slot *new_slots(void)
+{
+    size_t size = SERIES_NOTES_MAX * sizeof(struct series_note_slot);
+    return memset(mem_large(size), 0, size);
+}
+
 void series_notes_deinit(struct series_notes *n)
 {
     mem_free(atomic_exchange(&n->slots, NULL));
@@ -56,7 +66,7 @@ void series_notes_put(struct series_notes *n, uint64_t hash, struct series_note 
 {
     struct series_note_slot *slots = atomic_load(&n->slots);
     if (slots == NULL) {
-        struct series_note_slot *fresh = mem_array(SERIES_NOTES_MAX, sizeof *fresh);
+        struct series_note_slot *fresh = new_slots();
         if (atomic_compare_exchange_strong(&n->slots, &slots, fresh)) {
             slots = fresh;
         } else {
