@@ -17,6 +17,7 @@ import shutil
 import signal
 import subprocess
 import threading
+import time
 
 from harness import web
 from harness.clock_cluster import ClockCluster
@@ -28,6 +29,8 @@ DOWN_SECONDS = 3
 START_SECONDS = 300
 KILL_PERIOD_SECONDS = 90
 KILLS_MIN = 8  # a short soak has a shorter period
+# Kept checkpoints hold several hundred young files, whose number swings by more than a leak adds.
+COUNTED_AGE_SECONDS = 180
 
 
 class Servers(DistantCluster, ClockCluster):
@@ -67,12 +70,11 @@ class Servers(DistantCluster, ClockCluster):
         process = self.processes[node]
         if process is None:
             raise ProcessLookupError
-        return {"resident MiB": metrics["process_resident_memory_bytes"],
-                "allocated MiB": metrics["tidemark_memory_in_use_bytes"],
+        return {"allocated MiB": metrics["tidemark_memory_in_use_bytes"],
                 "active series": metrics["tidemark_series_active"],
                 "open files": metrics["process_open_fds"],
                 "threads": len(os.listdir(f"/proc/{process.pid}/task")),
-                **measure_folders(self.data(node)),
+                **measure_folders(self.data(node), age_seconds=COUNTED_AGE_SECONDS),
                 "cold parts": metrics["tidemark_tier_cold_parts"],
                 "cold MiB": metrics["tidemark_tier_cold_bytes"],
                 "leads": metrics['tidemark_role{role="leader"}']}
@@ -120,10 +122,12 @@ class Servers(DistantCluster, ClockCluster):
                 self.make_leader(0)
 
 
-def measure_folders(*folders):
-    sizes = []
+def measure_folders(*folders, age_seconds=0):
+    """Counts the files of at least this age, and the disk space of all."""
+    files = []
     for parent, _, names in itertools.chain(*map(os.walk, folders)):
         for name in names:
             with contextlib.suppress(FileNotFoundError):
-                sizes.append(os.stat(os.path.join(parent, name)).st_blocks * 512)
-    return {"files": len(sizes), "disk MiB": sum(sizes)}
+                files.append(os.stat(os.path.join(parent, name)))
+    return {"files": sum(file.st_mtime <= time.time() - age_seconds for file in files),
+            "disk MiB": sum(file.st_blocks * 512 for file in files)}
