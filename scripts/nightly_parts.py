@@ -118,7 +118,8 @@ PARTS = [
              simulate(max(3, SIM_SEEDS / 150), SIM_SEEDS or 300,
                       {"": SIM_SEEDS or 6000, "--nodes 1": (SIM_SEEDS or 6000) // 4 + 1})]),
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
-         build_with_releases("dev"), [tests(30, 20, ctest("dev", "-L nightly"))]),
+         ["scripts/build-go-peers duckdb prometheus otel-sender", *build_with_releases("dev")],
+         [tests(30, 30, ctest("dev", "-L nightly"))]),
     Part("clients", "the client-side tests of the last release", build("dev"), [
         tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
