@@ -70,7 +70,8 @@ class Servers(DistantCluster, ClockCluster):
         process = self.processes[node]
         if process is None:
             raise ProcessLookupError
-        return {"allocated MiB": metrics["tidemark_memory_in_use_bytes"],
+        return {"resident MiB": metrics["process_resident_memory_bytes"],
+                "allocated MiB": metrics["tidemark_memory_in_use_bytes"],
                 "active series": metrics["tidemark_series_active"],
                 "open files": metrics["process_open_fds"],
                 "threads": len(os.listdir(f"/proc/{process.pid}/task")),

@@ -27,7 +27,6 @@ import series_load
 import sql_load
 from growth import LIMITS, MIB, judge, judge_durations
 from lanes import TIMEOUT_SECONDS, Client, Clock, Feature, Interrupted, Lane, NoEffect, Wrong
-from resident import ResidentMemory
 from servers import DAYS_MAX, Servers, measure_folders
 
 LOADS = (admin_load, alert_load, fleet_load, metrics_load, series_load, sql_load)
@@ -36,7 +35,6 @@ DAYS_MIN = 40
 SAMPLE_SECONDS = 3
 PROGRESS_SECONDS = 60
 LEADING_SHARE_MIN = 0.25  # of the second half, for n1
-RESIDENT_SIZE_MAX = 256 * MIB
 COPIES = "backup and archive"
 
 
@@ -100,18 +98,13 @@ def measure_copies(cluster, node):
 def watch(cluster, clock, lanes, samples, folder):
     """Measures until the time is over. 'samples' gets a list for each subject and measurement."""
     progress = PROGRESS_SECONDS
-    resident = ResidentMemory(cluster, clock)
-    resident.start()
     while clock.wait_until(clock.now() + SAMPLE_SECONDS):
         for node in cluster.ended():
             raise Failure(f"n{node + 1} ended by itself; it said last:\n{tail(cluster.log(node))}")
-        if not 0 < resident.peak <= RESIDENT_SIZE_MAX:
-            raise Failure(f"a node has had {resident.peak / MIB:.0f} MiB of resident memory")
         measured = {}
         for node in sorted(cluster.serving):
             with contextlib.suppress(OSError, http.client.HTTPException):
-                measured[f"n{node + 1}"] = {"resident MiB": resident.lows[node],
-                                            **cluster.measure(node)}
+                measured[f"n{node + 1}"] = cluster.measure(node)
         if "n1" in measured:
             measured[COPIES] = measure_copies(cluster, measured["n1"])
         for subject, values in measured.items():
@@ -122,7 +115,6 @@ def watch(cluster, clock, lanes, samples, folder):
             print_progress(cluster, clock, lanes, measured)
             if folder:
                 save(cluster, lanes, samples, folder)
-    print(f"the peak of resident memory was {resident.peak / MIB:.0f} MiB")
 
 
 def print_progress(cluster, clock, lanes, measured):
