@@ -20,6 +20,7 @@ enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
     FIND_STEP = 16384,
+    SKIPPED_MAX = 16 * SWEEP_TABLE_SMALL, /* ended series that one step may skip in a table */
     /* A search stops after this many series, and a later search finds the rest. */
     FOUND_MAX = SERIES_REMOVAL_MAX,
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
@@ -168,21 +169,40 @@ static void end_pass(struct series_sweep *s)
     }
 }
 
-/* Among many ended series, only those that expiry has reached are read, unless rows were deleted. */
-static struct series_choice choose(const struct series_sweep *s, const struct tsdb_view *v,
+struct twin_test {
+    const struct version *version;
+    uint64_t table_id;
+};
+
+static bool lacks_twin(const void *context, const struct series *s)
+{
+    const struct twin_test *x = context;
+    return !rollups_have_twin(x->version->rollups, x->version->catalog, x->table_id, s->id);
+}
+
+/* Among many ended series, only those that expiry has reached are read, unless rows were deleted.
+ * Series with history are never empty and pile up over the years, so the cursor skips them instead
+ * of copying them. Skipped series do not count toward a step, so the largest tables skip none. */
+static struct series_choice choose(const struct series_sweep *s, const struct twin_test *twins,
                                    const struct table *t)
 {
-    bool takes_all = s->is_wanted ||
-                     ended_set_live_count(series_set_ended(t->series)) <= SWEEP_TABLE_SMALL ||
-                     tombstones_oldest(v->version->tombstones, t->id) != UINT64_MAX;
-    return series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
+    uint64_t ended_count = ended_set_live_count(series_set_ended(t->series));
+    bool takes_all = s->is_wanted || ended_count <= SWEEP_TABLE_SMALL ||
+                     tombstones_oldest(twins->version->tombstones, t->id) != UINT64_MAX;
+    struct series_choice choice = series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
+    if (ended_count <= SKIPPED_MAX) {
+        choice.matches = lacks_twin;
+        choice.context = twins;
+    }
+    return choice;
 }
 
 /* Returns whether the table is done. */
 static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
                          size_t *left)
 {
-    struct series_cursor *cursor = series_cursor_open(p->view, t, choose(s, p->view, t));
+    const struct twin_test twins = {p->view->version, t->id};
+    struct series_cursor *cursor = series_cursor_open(p->view, t, choose(s, &twins, t));
     series_cursor_seek(cursor, s->series_id);
     const struct series *series = series_cursor_next(cursor);
     /* Stop at series newer than the search, or it might never end. */
