@@ -100,6 +100,8 @@ def main():
     if folders and shutil.which("psql") == "/usr/bin/psql":
         os.environ["PATH"] = f"{folders[-1]}:{os.environ['PATH']}"
     with SqlCluster(take_programs(), count=3) as cluster:
+        # These clients do not repeat a transaction that an election on a busy machine has ended.
+        cluster.run("settings", "set", "raft.election_timeout", "5s")
         ClientTest.cluster = cluster
         ClientTest.node = cluster.followers()[0]
         unittest.main()
