@@ -20,7 +20,7 @@ enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
     FIND_STEP = 16384,
-    SKIPPED_MAX = 16 * SWEEP_TABLE_SMALL, /* ended series that one step may skip in a table */
+    FILTERED_SERIES_MAX = 4 * SWEEP_TABLE_SMALL,
     /* A search stops after this many series, and a later search finds the rest. */
     FOUND_MAX = SERIES_REMOVAL_MAX,
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
@@ -169,30 +169,37 @@ static void end_pass(struct series_sweep *s)
     }
 }
 
-struct twin_test {
-    const struct version *version;
-    uint64_t table_id;
-};
-
-static bool lacks_twin(const void *context, const struct series *s)
-{
-    const struct twin_test *x = context;
-    return !rollups_have_twin(x->version->rollups, x->version->catalog, x->table_id, s->id);
-}
-
-/* Among many ended series, only those that expiry has reached are read, unless rows were deleted.
- * Series with history are never empty and pile up over the years, so the cursor skips them instead
- * of copying them. Skipped series do not count toward a step, so the largest tables skip none. */
-static struct series_choice choose(const struct series_sweep *s, const struct twin_test *twins,
+/* Among many ended series, only those that expiry has reached are read, unless rows were deleted. */
+static struct series_choice choose(const struct series_sweep *s, const struct tsdb_view *v,
                                    const struct table *t)
 {
-    uint64_t ended_count = ended_set_live_count(series_set_ended(t->series));
-    bool takes_all = s->is_wanted || ended_count <= SWEEP_TABLE_SMALL ||
-                     tombstones_oldest(twins->version->tombstones, t->id) != UINT64_MAX;
-    struct series_choice choice = series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
-    if (ended_count <= SKIPPED_MAX) {
-        choice.matches = lacks_twin;
-        choice.context = twins;
+    bool takes_all = s->is_wanted ||
+                     ended_set_live_count(series_set_ended(t->series)) <= SWEEP_TABLE_SMALL ||
+                     tombstones_oldest(v->version->tombstones, t->id) != UINT64_MAX;
+    return series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
+}
+
+struct filter {
+    struct probe *probe;
+    const struct table *table;
+};
+
+/* Leaves a read error to the search, which probes each accepted series again. */
+static bool may_be_empty(const void *context, const struct series *s)
+{
+    const struct filter *f = context;
+    return f->probe->failed || is_empty(f->probe, f->table, s) || f->probe->failed;
+}
+
+/* Ended series with history pile up over the years. The filter keeps the cursor from copying them
+ * in every search. A large table has no filter, because rejected series do not end a step. */
+static struct series_choice with_filter(struct series_choice choice, const struct filter *f)
+{
+    const struct series_set *set = f->table->series;
+    if (series_set_count(set) + ended_set_live_count(series_set_ended(set)) <=
+        FILTERED_SERIES_MAX) {
+        choice.matches = may_be_empty;
+        choice.context = f;
     }
     return choice;
 }
@@ -201,8 +208,10 @@ static struct series_choice choose(const struct series_sweep *s, const struct tw
 static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
                          size_t *left)
 {
-    const struct twin_test twins = {p->view->version, t->id};
-    struct series_cursor *cursor = series_cursor_open(p->view, t, choose(s, &twins, t));
+    struct probe ahead = {.view = p->view, .failed = p->failed, .ignores_cold = p->ignores_cold};
+    const struct filter filter = {&ahead, t};
+    struct series_cursor *cursor =
+        series_cursor_open(p->view, t, with_filter(choose(s, p->view, t), &filter));
     series_cursor_seek(cursor, s->series_id);
     const struct series *series = series_cursor_next(cursor);
     /* Stop at series newer than the search, or it might never end. */
@@ -217,6 +226,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
     }
     bool done = series == NULL || series->index_created > s->index;
     p->failed |= series_cursor_close(cursor, ERR_OK, NULL) != ERR_OK;
+    leave_table(&ahead);
     return done;
 }
 
