@@ -139,7 +139,9 @@ static enum err_code check_rows(struct search *s, const struct target *x, struct
                    is_deleted_in(s, s->version, x, x->series);
     enum err_code code = ERR_OK;
     if (!changed && s->before != NULL) {
-        changed = is_written(s, s->before->version->active, x->former, x->times) ||
+        /* The earlier view's memory also has the first rows of tables that its catalog lacks. */
+        const struct series *written = x->former != NULL ? x->former : x->series;
+        changed = is_written(s, s->before->version->active, written, x->times) ||
                   is_deleted_in(s, s->before->version, x, x->former) ||
                   is_written(s, s->version->frozen, x->series, x->times) ||
                   (x->former != x->series && is_deleted_in(s, s->version, x, x->former));

@@ -82,6 +82,24 @@ static int64_t last_copied_time(const struct sql_transaction *t, const struct ts
     return frozen > INT64_MIN ? frozen - 1 : INT64_MIN;
 }
 
+/* A statement finds its table in the newest catalog, but reads the rows by name from its snapshot.
+ * There that name, or the name of a column, may belong to other data. */
+static bool check_definition(struct sql_transaction *t, struct sql_context *c,
+                             const struct table *table)
+{
+    const struct catalog *catalog =
+        t->reads.catalog != NULL ? t->reads.catalog : sql_view_catalog(t->reads.snapshot->view);
+    const struct table *seen = catalog_table_of_id(catalog, table->id);
+    if (table_is_sequence(table) ||
+        (seen != NULL && !seen->declared.is_filling && seen->version == table->version)) {
+        return true;
+    }
+    struct err e;
+    (void)err_set(&e, ERR_STATE, "a concurrent transaction has created or altered table \"%s\"",
+                  table->name);
+    return sql_transaction_fail_conflict(t, c, &e);
+}
+
 /* Fails if the rows to be copied have changed since the snapshot. It runs the conflict check on a
  * made-up delete of their time range, which conflicts with any change in that range. */
 static bool check_unchanged(struct sql_transaction *t, struct sql_context *c,
@@ -90,6 +108,9 @@ static bool check_unchanged(struct sql_transaction *t, struct sql_context *c,
     int64_t last = last_copied_time(t, now, table);
     if (last == INT64_MIN) {
         return true;
+    }
+    if (!check_definition(t, c, table)) {
+        return false;
     }
     struct buf body = {0};
     struct buf steps = {0};
