@@ -58,10 +58,19 @@ OTHERS = [
 ]
 
 
+def has_caught_up(node):
+    with contextlib.suppress(psycopg.OperationalError):
+        with psycopg.connect(NODES.dsn(node), autocommit=True) as connection:
+            return connection.execute("CHECKPOINT").statusmessage == "CHECKPOINT"
+    return False
+
+
 def setUpModule():
     global NODES
     NODES = unittest.enterModuleContext(
         SqlCluster(PROGRAMS, count=3, replicas=1, password="secret-word"))
+    # A node that misses the leader's first append gets the next one only with a heartbeat.
+    NODES.wait("all nodes to follow", lambda: all(map(has_caught_up, range(NODES.count))))
     NODES.run("settings", "set", "raft.election_timeout", "60s")
     NODES.run("settings", "set", "raft.heartbeat_interval", "20s")
 
