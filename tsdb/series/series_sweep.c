@@ -67,6 +67,7 @@ struct probe {
     const struct table *table;
     struct row_merge *merge;
     struct rows rows;
+    size_t count; /* of the series that were probed */
     bool failed;
     struct err *failure; /* receives a read error; may be NULL */
     bool is_store_down;  /* the object store has failed, and is not asked again in this step */
@@ -132,6 +133,7 @@ static bool is_listed(struct probe *p, const struct table *t, const struct serie
 static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
 {
     CHECK(t != NULL);
+    p->count++;
     const struct version *v = p->view->version;
     if (rollups_have_twin(v->rollups, v->catalog, t->id, s->id)) {
         return false;
@@ -192,7 +194,7 @@ static bool may_be_empty(const void *context, const struct series *s)
 }
 
 /* Ended series with history pile up over the years. The filter keeps the cursor from copying them
- * in every search. A large table has no filter, because rejected series do not end a step. */
+ * in every search. A large table has no filter, because a step cannot end within the filter. */
 static struct series_choice with_filter(struct series_choice choice, const struct filter *f)
 {
     const struct series_set *set = f->table->series;
@@ -214,6 +216,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
         series_cursor_open(p->view, t, with_filter(choose(s, p->view, t), &filter));
     series_cursor_seek(cursor, s->series_id);
     const struct series *series = series_cursor_next(cursor);
+    p->is_store_down |= ahead.is_store_down;
     /* Stop at series newer than the search, or it might never end. */
     for (; *left > 0 && series != NULL && series->index_created <= s->index &&
            s->found.count < FOUND_MAX;
@@ -227,6 +230,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
     bool done = series == NULL || series->index_created > s->index;
     p->failed |= series_cursor_close(cursor, ERR_OK, NULL) != ERR_OK;
     leave_table(&ahead);
+    *left -= ahead.count < *left ? ahead.count : *left;
     return done;
 }
 
@@ -243,7 +247,7 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
             s->series_id = 0;
             s->table_first = s->found.count;
         }
-        bool done = search_table(s, p, t, &left);
+        bool done = left > 0 && search_table(s, p, t, &left);
         if (s->found.count == FOUND_MAX) {
             s->searched_index = 0;
             break;
