@@ -5,6 +5,8 @@ import pathlib
 import signal
 import tempfile
 
+import psycopg
+
 import fixture
 from harness import SqlCluster, web
 
@@ -64,8 +66,7 @@ class Keep(fixture.ClientTest):
     def test_an_export_and_dumps_carry_the_policy_and_the_history(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.query(f"ALTER DATABASE {self.database} {KEEP}")
-        for stage in STAGES:
-            write(self.cluster, self.node, self.database, stage)
+        self.fill()
         # The measures of heat now come last, unlike in a new table.
         self.query(f"ALTER TABLE air {KEEP} EXCEPT (heat); ALTER TABLE air {KEEP}")
         totals = self.query(TOTALS)
@@ -85,6 +86,53 @@ class Keep(fixture.ClientTest):
             self.assertEqual(self.cluster.psql(TOTALS, self.node, copy), totals)
             self.assertEqual(self.cluster.psql(definitions, self.node, copy),
                              self.query(definitions))
+
+    def fill(self):
+        for stage in STAGES:
+            write(self.cluster, self.node, self.database, stage)
+
+    def keep_only_history(self):
+        self.query(f"ALTER TABLE air {KEEP}; ALTER TABLE water {KEEP}")
+        expire(self.cluster, self.node, self.database)
+
+    def old_transaction(self):
+        connection = self.enterContext(psycopg.connect(self.dsn, autocommit=True))
+        connection.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM readings")
+        return connection
+
+    def assert_rewrite_conflicts(self, connection):
+        rewrite = "ALTER TABLE air ALTER n TYPE float8"
+        totals = self.query(TOTALS)
+        self.assertRaises(psycopg.errors.SerializationFailure, connection.execute, rewrite)
+        connection.execute("ROLLBACK")
+        self.old_transaction().execute(f"{rewrite}; COMMIT")
+        self.assertEqual(self.query(TOTALS), totals)
+
+    def test_a_rewrite_under_an_old_snapshot_revives_no_removed_series(self):
+        def count_removed():
+            self.query("CHECKPOINT")
+            return web.metrics(self.cluster.https[self.node])["tidemark_series_removed_total"]
+
+        self.fill()
+        connection = self.old_transaction()
+        before = count_removed()
+        self.query("DELETE FROM air WHERE room = 'ERASEDROOM'")
+        self.cluster.wait("the removal of the series", lambda: count_removed() > before)
+        self.assert_rewrite_conflicts(connection)
+
+    def test_a_rewrite_under_an_old_snapshot_revives_no_deleted_history(self):
+        self.fill()
+        self.keep_only_history()
+        connection = self.old_transaction()
+        self.query("DELETE FROM air WHERE room = 'ERASEDROOM'")
+        self.assert_rewrite_conflicts(connection)
+
+    def test_a_rewrite_under_an_old_snapshot_loses_no_newer_history(self):
+        self.fill()
+        connection = self.old_transaction()
+        self.keep_only_history()
+        connection.execute("CREATE TABLE own (ts timestamptz PRIMARY KEY, v int)")
+        self.assert_rewrite_conflicts(connection)
 
     def messages(self, text):
         return self.run_program("psql", "-Xq", "-f-", self.dsn, stdin=text).stderr

@@ -247,6 +247,38 @@ static enum err_code check_ended_ids(struct search *s, const struct series_step 
     return code;
 }
 
+/* The woken series follow the first 'active' ones. */
+static const struct series *series_in_memory(const struct series_set *set, size_t active, size_t i)
+{
+    return i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
+}
+
+/* A series whose rows were all deleted may be gone from 'set', which is that of the later state. */
+static enum err_code check_former_series(struct search *s, const struct series_step *change,
+                                         const struct series_set *set, struct err *e)
+{
+    const struct table *t = catalog_version(s->before->version->catalog, change->table);
+    if (t == NULL || t->series == set) {
+        return ERR_OK;
+    }
+    struct hidden range = {0, change->first, change->last};
+    const struct ended_set *ended = series_set_ended(t->series);
+    size_t active = series_set_count_at(t->series, s->before->index);
+    size_t count = active + series_set_woken_count(t->series, s->before->index);
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < count && code == ERR_OK; i++) {
+        const struct series *series = series_in_memory(t->series, active, i);
+        const struct target x = {change->table, series, series, {&range, 1}, false};
+        if (covers(change, series->id) && series_set_find(set, series->hash, series->key) == NULL) {
+            code = check_rows(s, &x, e);
+        }
+    }
+    for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
+        code = check_ended_ids(s, change, &ended->files[i], e);
+    }
+    return code;
+}
+
 static enum err_code check_all_series(struct search *s, const struct series_step *change,
                                       struct err *e)
 {
@@ -257,8 +289,7 @@ static enum err_code check_all_series(struct search *s, const struct series_step
     size_t count = active + series_set_woken_count(set, s->index);
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        const struct series *series =
-            i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
+        const struct series *series = series_in_memory(set, active, i);
         if (covers(change, series->id)) {
             code = check_key(s, change, STEP_DELETE, series->key, change->last, e);
         }
@@ -266,7 +297,7 @@ static enum err_code check_all_series(struct search *s, const struct series_step
     for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
         code = check_ended_ids(s, change, &ended->files[i], e);
     }
-    return code;
+    return code == ERR_OK && s->before != NULL ? check_former_series(s, change, set, e) : code;
 }
 
 /* A rewritten ended file does not tell when its tags changed, so any change in the table counts. */

@@ -10,6 +10,7 @@
 #include "sql/session/sql_trial.h"
 #include "sql/sql.h"
 #include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/transaction/conflicts.h"
@@ -144,6 +145,11 @@ static bool see_all_rows(struct sql_transaction *t, struct sql_context *c, uint6
     }
     const struct table *table = catalog_table_of_id(sql_view_catalog(now), table_id);
     bool ok = table == NULL || check_unchanged(t, c, now, table);
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = table != NULL ? history_levels_of(sql_view_catalog(now), table, levels) : 0;
+    for (size_t i = 0; i < count && ok; i++) {
+        ok = check_unchanged(t, c, now, levels[i]);
+    }
     t->backend->unpin(t->backend->self, now);
     return ok;
 }
