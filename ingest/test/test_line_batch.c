@@ -519,7 +519,8 @@ TEST(line_batch, a_column_too_many_in_all_tables_costs_its_line_alone)
     (void)read_lines(&l, "m v=1 1");
     fill_catalog(&l);
     EXPECT_STR(read_lines(&l, "m v=2 2\nm v=3,a=3,b=3,c=3 3\nn,a=1,b=1 v=4 4\nm v=5 5"),
-               "line 2: the limit on the columns and tags of all tables is reached (262144)");
+               "line 2: the limit on the columns and tags of all tables is reached (262144)"
+               "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 2);
     EXPECT_STR(changes(&l), "");
     EXPECT_STR(rows(&l), "m time=2 v=2;m time=5 v=5;");

@@ -55,7 +55,9 @@ TEST(line_limits, what_a_refused_line_took_is_free_again)
     line_limits_keep(&f.room);
     line_limits_begin(&f.room);
     EXPECT_ERR(line_limits_take_table(&f.room, &f.err), ERR_FULL);
-    EXPECT_STR(f.err.text, "the limit on tables is reached (4096)");
+    EXPECT_STR(f.err.text,
+               "the limit on tables is reached (4096)"
+               "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
     EXPECT_ERR(line_limits_take_column(&f.room, &f.err), ERR_FULL);
     end(&f);
 }

@@ -11,10 +11,11 @@
 enum { TABLE_SIZE = 6144, COLUMN_SIZE = 384 };
 
 #define ADVICE "; SHOW QUOTAS tells an admin which database has them"
+#define UPGRADE_ADVICE "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`"
 
 const char *catalog_limits_advice(const struct catalog *c)
 {
-    return c->cluster_version >= CLUSTER_VERSION_5 ? ADVICE : "";
+    return c->cluster_version >= CLUSTER_VERSION_5 ? ADVICE : UPGRADE_ADVICE;
 }
 
 bool catalog_limits_is_refusal(const char *text)

@@ -271,7 +271,9 @@ TEST(catalog, the_limit_of_tables_is_kept)
         REQUIRE_OK(create(&c, "d", name, false));
     }
     EXPECT_ERR(create(&c, "d", "one_more", false), ERR_FULL);
-    EXPECT_STR(err.text, "there are 4096 tables, no more are allowed");
+    EXPECT_STR(err.text,
+               "there are 4096 tables, no more are allowed"
+               "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
     EXPECT_OK(drop(&c, "d", "t7"));
     EXPECT_OK(create(&c, "d", "one_more", false));
     catalog_unref(c);

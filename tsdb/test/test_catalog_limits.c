@@ -30,7 +30,8 @@ TEST(catalog_limits, cluster_version_5_has_65536_tables)
     catalog_insert_database(c, 0, &(struct database){.name = "d"});
     c->cluster_version = CLUSTER_VERSION_4;
     fill(c, &e);
-    EXPECT_STR(e.text, "there are 4096 tables, no more are allowed");
+    EXPECT_STR(e.text, "there are 4096 tables, no more are allowed"
+                       "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
     c->cluster_version = CLUSTER_VERSION_5;
     fill(c, &e);
     EXPECT_STR(e.text, "there are 65536 tables, no more are allowed; SHOW QUOTAS tells an admin "
