@@ -34,7 +34,8 @@ ALTER SYSTEM SET archive_mode = on;
 """
 BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM spreads ORDER BY 1"
 SETTINGS = {"ts.scrub.period": "1d", "ts.manifest.page_size": "1KiB", "ts.checkpoint.keep": "1h",
-            "ts.series.retire_after": "2d"}
+            "ts.checkpoint.keep_size": "1GiB", "ts.series.retire_after": "2d",
+            "ts.series.retire_interval": "10s", "ts.series.retire_min_count": "100"}
 FEATURES = [
     *(f"SET CLUSTER SETTING {name} = '{value}'" for name, value in SETTINGS.items()),
     "ALTER DATABASE plant SET max_series = 1000000",
@@ -100,6 +101,9 @@ class Upgrade(unittest.TestCase):
                 with self.subTest(statement):
                     self.assertRaisesRegex(Failure, "cluster version 5", c.psql, statement)
             self.assertIn("cluster version 5", self.influxql(CONTINUOUS_QUERY, 0))
+            if leader != 0:
+                self.assertRaisesRegex(Failure, "cluster version 5", c.psql,
+                                       "SELECT accept_clock()")
             self.change(0)
             self.change(1)
             self.check(4)
@@ -145,8 +149,12 @@ class Upgrade(unittest.TestCase):
         self.check_mixed()
         c.restart(0, OLD, signal.SIGKILL)
         self.check(4)
-        for node in range(c.count):
-            c.restart(node, NEW)
+        for programs in (NEW, OLD, NEW):
+            for node in range(c.count):
+                c.restart(node, programs)
+                load.await_writes()
+            self.change(2)
+            self.check(4)
         c.finalize()
         load.await_writes()
         load.end()

@@ -153,7 +153,9 @@ class Upgrade(unittest.TestCase):
             c.psql("CHECKPOINT")
             self.check(4)
         self.assertGreater(web.metrics(c.https[0])["tidemark_index_disk_bytes"], 0)
-        for node in (1, 2):
+        c.restart(0, OLD)
+        self.check(4)
+        for node in range(c.count):
             c.restart(node, NEW)
         c.finalize()
         c.psql("ALTER SYSTEM SET ts.series.retire_interval = '100ms'")
