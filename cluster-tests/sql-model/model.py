@@ -52,6 +52,7 @@ EVIDENCE = {"series": ["requests of gRPC"], "relational": ["refused locks"],
 VIEW_FAMILIES = ["rollups", "frozen"]
 SHORT_VIEWS = {"rounds": 8, "sql_share": 0.85}
 BATCH_SEEDS = 25
+LOG_LINES = 20
 REFUSED_MAX = 0.2  # the share of the statements that both servers may refuse, in a long run
 
 
@@ -134,6 +135,9 @@ class Test:
               f"To replay it: {self.replay_command(run.seed, run.seed, run.family)}\n"
               f"With the seeds before it on its cluster:"
               f" {self.replay_command(batch_first, run.seed, self.arguments.only)}", flush=True)
+        for node in range(run.cluster.count):
+            print(f"The log of n{node + 1} ends with:",
+                  *run.cluster.log_lines(node, 0, "")[-LOG_LINES:], sep="\n  ")
         self.servers.replace_cluster()
         steps, difference = shrink(self.servers, run.seed, run.steps, difference, end_check,
                                    self.arguments.shrink_seconds)
