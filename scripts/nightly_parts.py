@@ -132,7 +132,7 @@ PARTS = [
     Part("replicas", "simulated read replicas, also with cold parts", SIMULATOR_BUILD, [
         simulate(2, 160, {"--replicas 2": 2000, "--replicas 1 --tier": 1000})]),
     Part("modes", "SQL that spills, uses no vector instructions, or always uses threads",
-         build("release", PROGRAMS), [
+         build("release", f"{PROGRAMS} tidemarkd-faulty"), [
              script(2, 7, "cluster-tests/sql/sql_spill.py build/release/bin"),
              *(script(0.5, 2, f"{COMPARE} build/release/bin Listed Types",
                       f"TIDEMARK_SQL_MODE={mode}") for mode in MODES),

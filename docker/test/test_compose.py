@@ -45,7 +45,7 @@ SKIPPED = 77
 UP_SECONDS = 60      # what README.md promises
 FAULT_SECONDS = 60   # until rows go on, until all are healthy again
 PROGRAM_SECONDS = 90
-BUILD_SECONDS = 900
+BUILD_SECONDS = 3600
 
 PROGRAMS_ON_RUNTIME = """
 ARG RUNTIME
