@@ -237,11 +237,9 @@ void node_start(struct node *n)
     open_member(n);
 }
 
-/* Runs a job. As in node/host, only jobs on LANE_TIER and LANE_COLD may wait for the object
- * store. */
 static void work_on(struct job *job)
 {
-    bool may_wait = job->lane == LANE_TIER || job->lane == LANE_COLD;
+    bool may_wait = lane_may_wait_for_store(job->lane);
     struct cold_wait before = cold_wait_set((struct cold_wait){.is_forbidden = !may_wait});
     job->work(job);
     (void)cold_wait_set(before);

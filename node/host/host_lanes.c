@@ -105,8 +105,7 @@ static void work(void *arg)
 {
     struct worker *w = arg;
     struct host_lanes *l = w->lanes;
-    (void)cold_wait_set(
-        (struct cold_wait){.is_forbidden = w->lane != LANE_COLD && w->lane != LANE_TIER});
+    (void)cold_wait_set((struct cold_wait){.is_forbidden = !lane_may_wait_for_store(w->lane)});
     for (;;) {
         struct job_queue jobs = take(&l->queues[w->lane], w->lane);
         if (jobs.first == NULL) {

@@ -39,6 +39,11 @@ enum lane {
     LANE_COUNT,
 };
 
+static inline bool lane_may_wait_for_store(enum lane lane)
+{
+    return lane == LANE_TIER || lane == LANE_COLD;
+}
+
 struct job {
     struct job *next; /* the next job in the same queue */
     enum lane lane;

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/wire.h"
+#include "tsdb/cold/cold_wait.h"
 #include "tsdb/query/scan_protobuf.h"
 
 enum { STEP_MS = 5, TURNS_MAX = 10000 };
@@ -180,9 +181,12 @@ static bool run_lane(struct solo *s, enum lane lane)
         return false;
     }
     s->lanes[lane] = (struct job_queue){0};
+    struct cold_wait before =
+        cold_wait_set((struct cold_wait){.is_forbidden = !lane_may_wait_for_store(lane)});
     for (struct job *job = jobs.first; job != NULL; job = job->next) {
         job->work(job);
     }
+    (void)cold_wait_set(before);
     if (lane == LANE_LOG) {
         storage_sync(s->storage);
     }

@@ -2,7 +2,7 @@
 #include "node/member/checkpoint/member_series.h"
 
 #include "node/member/member_internal.h"
-#include "node/test/solo.h"
+#include "node/test/solo_tiered.h"
 #include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
@@ -51,6 +51,23 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
     solo_run(&s, 3000);
     EXPECT_OK(solo_write_key(&s, bytes_str("new"), 1));
     solo_close(&s);
+}
+
+TEST(member_series, the_sweep_fetches_the_summaries_of_cold_parts)
+{
+    struct tiered t;
+    tiered_open(&t);
+    t.solo.member->series.step_running = true; /* no sweep until a later part is cold */
+    EXPECT_OK(solo_write_series(&t.solo, 100, 64));
+    delete_all(&t.solo);
+    t.row_count = 2000;
+    tiered_cool_batch(&t);
+    EXPECT_UINT(tsdb_series_removed(member_tsdb(t.solo.member)), 0);
+    t.solo.member->series.step_running = false;
+    solo_run(&t.solo, 130000);
+    EXPECT_UINT(tsdb_series_removed(member_tsdb(t.solo.member)), 64);
+    EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
+    tiered_close(&t);
 }
 
 static void open_retiring(struct solo *s)

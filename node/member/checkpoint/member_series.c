@@ -8,7 +8,9 @@
 #include "proto/wire.h"
 #include "tsdb/series/retire_search.h"
 #include "tsdb/series/series_sweep.h"
+#include "tsdb/tier/tier_state.h"
 #include "tsdb/tsdb_series.h"
+#include "tsdb/view.h"
 
 enum {
     POLL_MS = 250,
@@ -79,7 +81,9 @@ static void done_pin(struct job *job)
 {
     struct sweep_job *j = (struct sweep_job *)job;
     if (member_job_ended(j->member, job)) {
-        member_submit(j->member, job, LANE_POOL, work_step, done_step);
+        bool needs_store =
+            j->sweep != NULL && tier_state_part_count(tier_state_of(j->view->version)) > 0;
+        member_submit(j->member, job, needs_store ? LANE_COLD : LANE_POOL, work_step, done_step);
         return;
     }
     if (j->view != NULL) {
