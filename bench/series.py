@@ -58,9 +58,9 @@ def make_values() -> list[str]:
             for _ in range(4 * LINES)]
 
 
-def make_requests(series: int, rows: int, start_s: int = START_SECONDS) -> list[bytes]:
+def make_requests(series: int, rows: int) -> list[bytes]:
     values = make_values()
-    times = [(start_s + 10 * step) * 10**9 for step in range(rows // series)]
+    times = [(START_SECONDS + 10 * step) * 10**9 for step in range(rows // series)]
     return [make_lines(first, min(first + LINES, series), time_ns, values)
             for time_ns in times for first in range(0, series, LINES)]
 

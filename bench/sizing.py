@@ -3,15 +3,15 @@
 their indexes, tables and columns, and the CPU time that more memory for new rows saves."""
 
 import sys
-import time
 
 from metrics import ask, ingest
 from metrics_load import HEADERS, INTERVAL_S, Requests, record
 from report import Report, run
-from series import make_requests, metric
-from years_node import Bench, Node, expect, request, started
+from series import LINES, metric
+from years_node import Bench, Node, expect, started
 
 SERIES = 1_000_000
+RACK_HOSTS = 1000
 TABLES = 2000
 COLUMNS = 50
 SCRAPES = 20
@@ -34,16 +34,16 @@ class Meter:
         self.report.add(case, f"bytes/{thing}", (self.size - before) / count)
 
 
-def measure_lines(b: Bench) -> None:
+def measure_lines(b: Bench, case: str, host_count: int) -> None:
     count = b.scaled(SERIES)
     with started(b, "lines") as node:
         meter = Meter(b, node)
-        for body in make_requests(count, 2 * count, int(time.time()) - 60):
-            request(node.address, node.write_path, body)
-        meter.add("series with three tags", "series", count)
-        expect("the rows of a host", node.sql("SELECT count(*) FROM m WHERE host = 'host-1'"),
-               [(2,)])
-        meter.add("index of a unique tag", "series", count)
+        for first in range(0, count, LINES):
+            node.write("".join(f"m,host=host-{i % host_count},rack=rack-{i // RACK_HOSTS},"
+                               f"region=region-{i % 7} value=1\n"
+                               for i in range(first, first + LINES)).encode())
+        expect("the series", metric(node, "tidemark_series"), count)
+        meter.add(case, "series", count)
 
 
 def measure_tables(b: Bench) -> None:
@@ -81,7 +81,8 @@ def measure_row_limits(b: Bench, load: Requests) -> None:
 
 def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None:
     b = Bench(report, programs, folder, quick, 0.1 if quick else 1)
-    measure_lines(b)
+    measure_lines(b, "series with three shared tag values", RACK_HOSTS)
+    measure_lines(b, "series with two shared tag values and a unique one", SERIES)
     measure_tables(b)
     load = Requests(programs, folder, record(folder, SCRAPES), b.scaled(SERIES),
                     SCRAPES * INTERVAL_S)
