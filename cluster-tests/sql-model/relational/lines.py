@@ -2,6 +2,7 @@
 """Requests of line protocol or JSON. The oracle inserts each row by itself, and may refuse it."""
 
 import dataclasses
+import datetime
 
 import psycopg
 from column_types import quoted_field, ticks
@@ -14,6 +15,7 @@ from relational.trial import UNIQUE_VIOLATION, Trial
 from relational.writes import given_columns, random_rows, refers_to_itself
 
 DIGITS = 6
+JSON_YEARS = range(1678, 2262)  # of the time of a record
 
 
 def errors_of(connection, inserts):
@@ -77,6 +79,11 @@ def is_defined(h, table, inserts):
                               or (table.kind == REPLACING and UNIQUE_VIOLATION in states))
 
 
+def has_json_time(table, row):
+    return all(row[column].year in JSON_YEARS for column in table.time()
+               if isinstance(row.get(column), datetime.date))
+
+
 def write_lines(h):
     table = h.relation(*TABLES)
     columns = given_columns(h, table)
@@ -90,7 +97,7 @@ def write_lines(h):
     if rows and h.oracle.status() == "IDLE" and is_defined(h, table, inserts):
         tags = [column for column in table.fixed() if column not in table.time()]
         body = "\n".join(line_of(table, row) for row in rows)
-        if text := json_text(body, rows, tags):
+        if all(has_json_time(table, row) for row in rows) and (text := json_text(body, rows, tags)):
             yield Lines(text, h.node(), table.name, inserts,
                         f"/api/v1/json?table={table.name}{OPTIONS}")
         else:
