@@ -7,6 +7,7 @@ test_features.py PROGRAMS [unittest options]
 import os
 import struct
 import subprocess
+import time
 import unittest
 
 from harness import WAIT_SECONDS, SqlCluster, messages, s3_server, take_programs
@@ -59,6 +60,26 @@ class Features(unittest.TestCase):
         self.assertEqual(nodes.psql("SELECT max(max), sum(count) FROM samples_1h WHERE hour < "
                                     "'2020-01-01 01:00Z'", node, "m"),
                          f"{6000 * 7 * (PODS - 1)}|{60 * PODS}")
+
+    def test_a_pair_is_stored_when_its_last_rows_are_cold(self):
+        nodes = self.nodes
+        labels = {"__name__": "up", "cluster": "eu", "__replica__": "a"}
+        nodes.run("settings", "set", "ts.tier.cold_after", "1s")
+
+        def send():
+            series = [Series(labels, [(time.time_ns() // 10**6, 1)])]
+            response = messages.write(nodes.https[0], "m", series)
+            self.assertEqual(response.status, 204, response.body)
+
+        def is_all_cold():
+            nodes.psql("CHECKPOINT; SELECT tier_now()")
+            storage = nodes.nodes()["n1"]["storage"]
+            return storage["cold_bytes"] == storage["bytes"] > 0
+
+        send()
+        nodes.wait("only cold rows", is_all_cold)
+        send()
+        self.assertEqual(nodes.psql("SELECT count(*) FROM samples", 0, "m"), "2")
 
     def test_metrics_work_with_the_other_features(self):
         nodes = self.nodes

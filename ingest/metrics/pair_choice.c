@@ -9,6 +9,8 @@
  * So all clusters of a pair come to choose the same sender. */
 #include "ingest/metrics/pair_parts.h"
 #include "tsdb/query/scan.h"
+#include "tsdb/query/series_span.h"
+#include "tsdb/rollup/rollup_marks.h"
 
 enum { TIME, SINCE, REACHED, COLUMN_COUNT };
 enum { BATCH_SIZE = 64 * 1024, LOOKBACK_MS = 3600 * 1000 };
@@ -52,28 +54,34 @@ static bool has_layout(const struct scan_batch *b)
 }
 
 /* Checks the table 'replicas'. ERR_NOT_FOUND: it does not exist. ERR_UNSUPPORTED: it has an
- * unexpected schema. */
-static enum err_code check_table(struct tsdb_view *v, struct bytes database, struct err *e)
+ * unexpected schema. Cuts the cold rows off the times, because a write must not need the store. */
+static enum err_code check_table(struct tsdb_view *v, struct bytes database,
+                                 struct time_range *times, struct err *e)
 {
     const struct tsdb_query query = {.database = database,
                                      .table = bytes_str(METRIC_REPLICAS_TABLE)};
     struct tsdb_scan *scan = NULL;
     enum err_code code = tsdb_scan_open_query(v, &query, &scan, e);
     bool fits = code == ERR_OK && has_layout(tsdb_scan_batch(scan));
+    int64_t cold_ms = 0;
+    if (fits && series_span_cold_until(v, tsdb_scan_batch(scan)->table, &cold_ms) &&
+        cold_ms >= times->first && cold_ms < times->last) {
+        times->first = cold_ms + 1;
+    }
     tsdb_scan_close(scan);
     return fits || code == ERR_NOT_FOUND ? code : ERR_UNSUPPORTED;
 }
 
 static enum err_code read_senders(struct tsdb_view *v, struct bytes database, struct bytes cluster,
-                                  int64_t now_ms, struct senders *out, struct err *e)
+                                  struct time_range times, struct senders *out, struct err *e)
 {
     const struct query_tag_filter filter = {bytes_str(METRIC_CLUSTER_LABEL), &cluster, 1};
     const struct tsdb_query query = {.database = database,
                                      .table = bytes_str(METRIC_REPLICAS_TABLE),
                                      .has_from = true,
-                                     .from = now_ms - LOOKBACK_MS,
+                                     .from = times.first,
                                      .has_until = true,
-                                     .until = now_ms + METRIC_PAIRS_STALL_MS,
+                                     .until = times.last,
                                      .tag_filters = &filter,
                                      .tag_filter_count = 1,
                                      .newest = true};
@@ -150,9 +158,10 @@ enum err_code pair_choice_init(struct pair_choice *c, struct tsdb_view *v, struc
                               .reached_ms = time_ms < w->now_ms ? time_ms : w->now_ms,
                               .of_clusters = mem_array(w->cluster_count, sizeof *c->of_clusters)};
     struct senders s = {0};
-    enum err_code code = check_table(v, database, e);
+    struct time_range times = {w->now_ms - LOOKBACK_MS, w->now_ms + METRIC_PAIRS_STALL_MS};
+    enum err_code code = check_table(v, database, &times, e);
     for (size_t i = 0; code == ERR_OK && i < w->cluster_count; i++) {
-        code = read_senders(v, database, w->clusters[i], w->now_ms, &s, e);
+        code = read_senders(v, database, w->clusters[i], times, &s, e);
         c->of_clusters[i] = choose(&s, w->now_ms);
         for (size_t k = 0; k < s.count; k++) {
             if (!is_own(&s.items[k], w) && s.items[k].time_ms > c->others_ms) {
