@@ -53,20 +53,49 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
     solo_close(&s);
 }
 
-TEST(member_series, the_sweep_fetches_the_summaries_of_cold_parts)
+/* Leaves 64 empty series that are older than the newest cold part. */
+static void empty_series_before_cold_part(struct tiered *t)
+{
+    t->solo.member->series.step_running = true; /* no sweep until that part is cold */
+    EXPECT_OK(solo_write_series(&t->solo, 100, 64));
+    delete_all(&t->solo);
+    t->row_count = 2000;
+    tiered_cool_batch(t);
+    EXPECT_UINT(tsdb_series_removed(member_tsdb(t->solo.member)), 0);
+    t->solo.member->series.step_running = false;
+}
+
+TEST(member_series, o8_series_stay_until_the_sweep_can_fetch_the_summaries)
 {
     struct tiered t;
     tiered_open(&t);
-    t.solo.member->series.step_running = true; /* no sweep until a later part is cold */
-    EXPECT_OK(solo_write_series(&t.solo, 100, 64));
-    delete_all(&t.solo);
-    t.row_count = 2000;
-    tiered_cool_batch(&t);
-    EXPECT_UINT(tsdb_series_removed(member_tsdb(t.solo.member)), 0);
-    t.solo.member->series.step_running = false;
+    empty_series_before_cold_part(&t);
+    fake_store_fail(&t.store, 0, UINT32_MAX, FAKE_STORE_DROPPED);
+    solo_run(&t.solo, 130000);
+    EXPECT(tsdb_series_removed(member_tsdb(t.solo.member)) < 64);
+    fake_store_fail(&t.store, 0, 0, FAKE_STORE_DROPPED);
     solo_run(&t.solo, 130000);
     EXPECT_UINT(tsdb_series_removed(member_tsdb(t.solo.member)), 64);
     EXPECT_INT(solo_count(&t.solo), TIERED_BATCH);
+    tiered_close(&t);
+}
+
+TEST(member_series, a_corrupt_summary_keeps_no_younger_series)
+{
+    struct tiered t;
+    tiered_open(&t);
+    size_t corrupt_count = 0;
+    for (size_t i = 0; i < t.store.objects.count; i++) {
+        struct fake_object *o = &t.store.objects.items[i];
+        if (strstr(o->url, "/summary") != NULL) {
+            o->content.data[0] ^= 1;
+            corrupt_count++;
+        }
+    }
+    EXPECT_UINT(corrupt_count, 2);
+    empty_series_before_cold_part(&t);
+    solo_run(&t.solo, 130000);
+    EXPECT_UINT(tsdb_series_removed(member_tsdb(t.solo.member)), 64);
     tiered_close(&t);
 }
 

@@ -529,10 +529,7 @@ enum err_code cold_fetch_read_origin(struct cold_store *s, const struct cold_ran
 
 enum err_code cold_fetch_judge(struct cold_store *s, const struct cold_key *key, struct err *e)
 {
-    struct err why = {0};
-    if (e != NULL) {
-        why = *e;
-    }
+    struct err why = e != NULL ? *e : (struct err){.code = ERR_CORRUPT};
     char text[COLD_KEY_TEXT_SIZE];
     cold_key_text(key, text);
     if (strstr(why.text, text) == NULL) {

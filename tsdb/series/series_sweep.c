@@ -9,9 +9,9 @@
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_twins.h"
+#include "tsdb/series/cold_listing.h"
 #include "tsdb/series/series_removal.h"
 #include "tsdb/state/db.h"
-#include "tsdb/tier/tier_state.h"
 #include "tsdb/tier_weaken.h"
 #include "tsdb/tsdb_series.h"
 #include "tsdb/view.h"
@@ -39,9 +39,10 @@ static const unsigned allowed[] = {
 struct found {
     uint64_t *table_ids;
     uint64_t *ids;
-    struct buf vgroups; /* a byte for each */
+    uint8_t *vgroups;
     size_t count;
     size_t table_capacity;
+    size_t vgroup_capacity;
     size_t capacity;
 };
 
@@ -51,6 +52,7 @@ struct series_sweep {
     uint64_t index;          /* log index of the first view of this search or confirmation */
     uint64_t wanted_index;   /* index of the last erasure request that a search has taken up */
     bool is_wanted;          /* the last search serves an erasure request */
+    bool has_failed;         /* a read has failed since the last search began */
     uint64_t table_id;       /* SEARCHING: with 'series_id', where to resume */
     uint64_t series_id;
     uint64_t memory_size; /* memory of all series when the last search began */
@@ -69,9 +71,9 @@ struct probe {
     struct rows rows;
     size_t count; /* of the series that were probed */
     bool failed;
-    struct err *failure; /* receives a read error; may be NULL */
-    bool is_store_down;  /* the object store has failed, and is not asked again in this step */
-    bool ignores_cold;   /* test switch for rule O8 */
+    struct err *failure;       /* receives a read error; may be NULL */
+    struct cold_listing batch; /* series without local rows */
+    bool ignores_cold;         /* test switch for rule O8 */
 };
 
 static void set_state(struct series_sweep *s, enum state next)
@@ -89,7 +91,7 @@ static void free_found(struct found *f)
 {
     mem_free(f->table_ids);
     mem_free(f->ids);
-    buf_deinit(&f->vgroups);
+    mem_free(f->vgroups);
     *f = (struct found){0};
 }
 
@@ -108,29 +110,7 @@ static void leave_table(struct probe *p)
     p->merge = NULL;
 }
 
-/* Rule O8. Whether an unexpired cold part lists the series, or has an unreadable summary. */
-static bool is_listed(struct probe *p, const struct table *t, const struct series *s)
-{
-    const struct tier_state *tier = tier_state_of(p->view->version);
-    if (p->ignores_cold || !tier_state_guards(tier, s->vgroup, t->id, t->time_floor, INT64_MAX)) {
-        return false;
-    }
-    bool lists = false;
-    for (size_t i = tier_state_position(tier, s->vgroup, s->index_created);
-         i < tier->part_counts[s->vgroup] && !lists; i++) {
-        struct part *part = tier->parts[s->vgroup][i].part;
-        const struct extent *x = extents_find(part_extents(part), t->id);
-        if (x != NULL && x->time_last >= t->time_floor &&
-            (p->is_store_down || part_lists_series(part, s->id, &lists, p->failure) != ERR_OK)) {
-            p->is_store_down = true;
-            p->failed = true;
-            lists = true;
-        }
-    }
-    return lists;
-}
-
-static bool is_empty(struct probe *p, const struct table *t, const struct series *s)
+static bool is_locally_empty(struct probe *p, const struct table *t, const struct series *s)
 {
     CHECK(t != NULL);
     p->count++;
@@ -150,17 +130,30 @@ static bool is_empty(struct probe *p, const struct table *t, const struct series
     bool done = false;
     enum err_code code = row_merge_next(p->merge, &p->rows, 1, &done, p->failure);
     p->failed = p->failed || code != ERR_OK;
-    return code == ERR_OK && done && p->rows.count == 0 && !is_listed(p, t, s);
+    return code == ERR_OK && done && p->rows.count == 0;
 }
 
-static void add_found(struct found *f, uint64_t table_id, const struct series *s)
+static void keep_unlisted(struct probe *p, const struct table *t)
 {
-    f->table_ids = mem_grow(f->table_ids, &f->table_capacity, f->count + 1, sizeof(uint64_t));
-    f->ids = mem_grow(f->ids, &f->capacity, f->count + 1, sizeof(uint64_t));
-    f->table_ids[f->count] = table_id;
-    f->vgroups.size = f->count;
-    buf_put_u8(&f->vgroups, s->vgroup);
-    f->ids[f->count++] = s->id;
+    if (!p->ignores_cold && !cold_listing_keep_unlisted(&p->batch, p->view, t, p->failure)) {
+        p->failed = true;
+    }
+}
+
+/* Moves the empty series of the batch into 'f', from position 'at' on. Returns where they end. */
+static size_t take_batch(struct found *f, size_t at, struct probe *p, const struct table *t)
+{
+    keep_unlisted(p, t);
+    for (size_t i = 0; i < p->batch.count; i++, at++) {
+        f->table_ids = mem_grow(f->table_ids, &f->table_capacity, at + 1, sizeof(uint64_t));
+        f->ids = mem_grow(f->ids, &f->capacity, at + 1, sizeof(uint64_t));
+        f->vgroups = mem_grow(f->vgroups, &f->vgroup_capacity, at + 1, sizeof(uint8_t));
+        f->table_ids[at] = t->id;
+        f->ids[at] = p->batch.items[i].id;
+        f->vgroups[at] = p->batch.items[i].vgroup;
+    }
+    p->batch.count = 0;
+    return at;
 }
 
 static void end_pass(struct series_sweep *s)
@@ -190,7 +183,7 @@ struct filter {
 static bool may_be_empty(const void *context, const struct series *s)
 {
     const struct filter *f = context;
-    return f->probe->failed || is_empty(f->probe, f->table, s) || f->probe->failed;
+    return f->probe->failed || is_locally_empty(f->probe, f->table, s) || f->probe->failed;
 }
 
 /* Ended series with history pile up over the years. The filter keeps the cursor from copying them
@@ -210,26 +203,26 @@ static struct series_choice with_filter(struct series_choice choice, const struc
 static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
                          size_t *left)
 {
-    struct probe ahead = {.view = p->view, .failed = p->failed, .ignores_cold = p->ignores_cold};
+    struct probe ahead = {.view = p->view};
     const struct filter filter = {&ahead, t};
     struct series_cursor *cursor =
         series_cursor_open(p->view, t, with_filter(choose(s, p->view, t), &filter));
     series_cursor_seek(cursor, s->series_id);
     const struct series *series = series_cursor_next(cursor);
-    p->is_store_down |= ahead.is_store_down;
     /* Stop at series newer than the search, or it might never end. */
     for (; *left > 0 && series != NULL && series->index_created <= s->index &&
-           s->found.count < FOUND_MAX;
+           s->found.count + p->batch.count < FOUND_MAX;
          (*left)--) {
         s->series_id = series->id + 1;
-        if (is_empty(p, t, series)) {
-            add_found(&s->found, t->id, series);
+        if (is_locally_empty(p, t, series)) {
+            cold_listing_add(&p->batch, series);
         }
         series = series_cursor_next(cursor);
     }
     bool done = series == NULL || series->index_created > s->index;
     p->failed |= series_cursor_close(cursor, ERR_OK, NULL) != ERR_OK;
     leave_table(&ahead);
+    s->found.count = take_batch(&s->found, s->found.count, p, t);
     *left -= ahead.count < *left ? ahead.count : *left;
     return done;
 }
@@ -341,15 +334,16 @@ static void confirm(struct series_sweep *s, struct probe *p, const struct compac
         }
         uint64_t id = f->ids[s->checked];
         const struct series *series = find_near(t->series, id, &at);
-        unsigned vgroup = f->vgroups.data[s->checked];
+        unsigned vgroup = f->vgroups[s->checked];
         const struct series ended = {.id = id, .vgroup = vgroup & 7};
         if (series == NULL && is_not_active(&live, t, id)) {
             series = &ended;
         }
-        if (series != NULL && is_empty(p, t, series)) {
-            f->vgroups.data[s->confirmed] = series->vgroup;
-            f->table_ids[s->confirmed] = t->id;
-            f->ids[s->confirmed++] = id;
+        if (series != NULL && is_locally_empty(p, t, series)) {
+            cold_listing_add(&p->batch, series);
+        }
+        if (s->checked + 1 == live.end || f->table_ids[s->checked + 1] != t->id) {
+            s->confirmed = take_batch(f, s->confirmed, p, t);
         }
     }
     id_list_deinit(&live.ids);
@@ -365,6 +359,7 @@ static void begin_pass(struct series_sweep *s, uint64_t index)
     if (s->state == IDLE) {
         set_state(s, SEARCHING);
         s->searched_index = index;
+        s->has_failed = false;
         s->table_id = 0;
         s->series_id = 0;
     } else {
@@ -396,9 +391,11 @@ void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsd
         confirm(s, &p, &tables, count);
     }
     if (p.failed) {
+        s->has_failed = true;
         s->searched_index = 0;
     }
     leave_table(&p);
+    cold_listing_deinit(&p.batch);
     compaction_rules_deinit(&tables);
 }
 
@@ -422,6 +419,11 @@ bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db
 bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db)
 {
     return tsdb_series_memory(db) > s->memory_size + s->memory_size / GROWTH_SHARE;
+}
+
+bool series_sweep_has_failed(const struct series_sweep *s)
+{
+    return s->has_failed;
 }
 
 bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db)
@@ -458,13 +460,18 @@ enum err_code series_sweep_find(const struct tsdb_view *v, const struct table *t
     *found = false;
     for (size_t left = FIND_STEP; s != NULL && s->index_created <= index && left > 0 && !p.failed;
          left--) {
-        *found = is_empty(&p, t, s);
+        if (is_locally_empty(&p, t, s)) {
+            cold_listing_add(&p.batch, s);
+            keep_unlisted(&p, t);
+        }
+        *found = p.batch.count > 0;
         if (*found) {
             break;
         }
         s = series_cursor_next(cursor);
     }
     leave_table(&p);
+    cold_listing_deinit(&p.batch);
     *id = s != NULL && s->index_created <= index ? s->id : UINT64_MAX;
     return series_cursor_close(cursor, p.failed ? e->code : ERR_OK, e);
 }

@@ -36,6 +36,8 @@ bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db);
 bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db);
 /* Whether the series take an eighth more memory than when the last search began. */
 bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *db);
+/* Whether the last search kept series because it could not read their rows or a summary. */
+bool series_sweep_has_failed(const struct series_sweep *s);
 /* Whether a search or a confirmation needs further steps. */
 bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db);
 /* Looks at up to 'count' series, plus the ended ones of a small table. The view must not be older

@@ -142,11 +142,6 @@ struct part *part_cold(struct cold_store *store, const struct part_info *info,
 bool part_is_cold(const struct part *p);
 const struct cold_location *part_location(const struct part *p); /* NULL for a local part */
 struct cold_store *part_store(const struct part *p);
-/* Whether a cold part has rows of a series, deleted or not. It reads the part's summary, so it may
- * wait for the store (cold_wait.h) and fail as in cold_objects.h. After a failure, *lists is true.
- * Any thread. */
-MUST_CHECK enum err_code part_lists_series(struct part *p, uint64_t series_id, bool *lists,
-                                           struct err *e);
 
 /* --- indexes and raw bytes --- */
 

@@ -222,15 +222,12 @@ enum err_code part_summary_decode(struct bytes encoded, uint64_t part_size,
     return ERR_OK;
 }
 
-bool part_summary_lists(const struct part_summary *s, uint64_t series_id)
+uint64_t part_summary_seek(const struct part_summary *s, uint64_t series_id)
 {
     size_t count = count_marks(s);
     size_t at = sorted_place(s->marks, count, SORTED_BY(struct seek_mark, id), series_id);
-    if (at < count && s->marks[at].id == series_id) {
-        return true;
-    }
-    if (at == 0) {
-        return false;
+    if (at == 0 || (at < count && s->marks[at].id == series_id)) {
+        return s->marks[at].id;
     }
     const struct seek_mark *mark = &s->marks[at - 1];
     struct cursor in =
@@ -239,7 +236,12 @@ bool part_summary_lists(const struct part_summary *s, uint64_t series_id)
     while (id < series_id && in.size > 0) {
         id += cursor_varint(&in);
     }
-    return id == series_id;
+    return id >= series_id ? id : UINT64_MAX;
+}
+
+bool part_summary_lists(const struct part_summary *s, uint64_t series_id)
+{
+    return series_id != UINT64_MAX && part_summary_seek(s, series_id) == series_id;
 }
 
 /* --- opening --- */
@@ -328,13 +330,4 @@ bool part_summary_plan(const struct part *p)
     cold_file_plan(part, part_info(p)->size - PART_FOOTER_SIZE - 1, 1);
     file_close(part);
     return true;
-}
-
-enum err_code part_lists_series(struct part *p, uint64_t series_id, bool *lists, struct err *e)
-{
-    struct part_summary *s = NULL;
-    enum err_code code = part_summary_open(p, &s, e);
-    *lists = s == NULL || part_summary_lists(s, series_id);
-    cached_unref(s == NULL ? NULL : &s->cached);
-    return code;
 }

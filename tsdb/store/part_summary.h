@@ -42,6 +42,8 @@ MUST_CHECK enum err_code part_summary_open(const struct part *p, struct part_sum
 /* Prefetches a cold part's summary and the end of the part, which holds the index. Returns false if
  * the summary is already open. */
 bool part_summary_plan(const struct part *p);
+/* Returns the lowest listed id from 'series_id' on, or UINT64_MAX. */
+uint64_t part_summary_seek(const struct part_summary *s, uint64_t series_id);
 bool part_summary_lists(const struct part_summary *s, uint64_t series_id);
 
 #endif

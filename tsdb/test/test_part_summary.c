@@ -20,27 +20,30 @@ TEST(part_summary, it_lists_exactly_the_series_with_rows)
     struct part *p = world_part(w);
     const struct series_set *set = catalog_table(w->f.db->versions.current->catalog, 0)->series;
     REQUIRE_UINT(series_set_count(set), WORLD_SERIES + MORE_SERIES);
-    bool lists = false;
-    for (size_t i = 0; i < series_set_count(set); i++) {
+    struct part_summary *summary = NULL;
+    REQUIRE_OK(part_summary_open(p, &summary, NULL));
+    uint64_t next = UINT64_MAX;
+    for (size_t i = series_set_count(set); i-- > 0;) {
         const struct series *s = series_set_at(set, i);
-        EXPECT_OK(part_lists_series(p, s->id, &lists, NULL));
-        EXPECT(lists == (s->vgroup == part_info(p)->vgroup));
+        next = s->vgroup == part_info(p)->vgroup ? s->id : next;
+        EXPECT_UINT(part_summary_seek(summary, s->id), next);
+        EXPECT(part_summary_lists(summary, s->id) == (next == s->id));
     }
-    EXPECT_OK(part_lists_series(p, UINT64_MAX, &lists, NULL));
-    EXPECT(!lists);
+    EXPECT(!part_summary_lists(summary, UINT64_MAX));
+    cached_unref(&summary->cached);
     EXPECT_UINT(world_requests(w), 1);
     world_close(w);
 }
 
-TEST(part_summary, without_a_store_every_series_may_be_listed)
+TEST(part_summary, without_a_store_the_error_names_the_option)
 {
     const struct cold_location location = {.object_size = 1, .summary_size = 1};
     struct part *p = part_cold(NULL, &(struct part_info){.size = 1000}, &location);
     struct err e;
-    bool lists = false;
-    EXPECT_ERR(part_lists_series(p, 1, &lists, &e), ERR_UNAVAILABLE);
+    struct part_summary *summary = NULL;
+    EXPECT_ERR(part_summary_open(p, &summary, &e), ERR_UNAVAILABLE);
     EXPECT_CONTAINS(e.text, "--object-store");
-    EXPECT(lists);
+    EXPECT(summary == NULL);
     part_close(p);
 }
 

@@ -6,6 +6,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/cold/cold_wait.h"
 #include "tsdb/series/retire_search.h"
 #include "tsdb/series/series_sweep.h"
 #include "tsdb/tier/tier_state.h"
@@ -16,6 +17,7 @@ enum {
     POLL_MS = 250,
     STEP_SERIES = 65536,
     PAUSE_MIN_MS = 1000,
+    PAUSE_FAILED_MS = 30000,
     /* The pause after a search that found nothing, as a multiple of its duration. */
     PAUSE_FACTOR = 20,
 };
@@ -47,18 +49,28 @@ static void end_step(struct sweep_job *j, bool go)
     }
     if (sweeps && s->began_ms != 0 && !series_sweep_goes_on(s->sweep, m->db)) {
         bool is_urgent = s->near_limit || series_sweep_found(s->sweep, m->db) > 0;
+        uint64_t pause_ms =
+            !is_urgent && series_sweep_has_failed(s->sweep) ? PAUSE_FAILED_MS : PAUSE_MIN_MS;
         s->search_ms =
-            m->now_ms + PAUSE_MIN_MS + (is_urgent ? 1 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
+            m->now_ms + pause_ms + (is_urgent ? 1 : PAUSE_FACTOR) * (m->now_ms - s->began_ms);
         s->began_ms = 0;
     }
     member_series_tick(m);
+}
+
+static bool is_stopped(void *member)
+{
+    return ((struct member *)member)->series.step_stops;
 }
 
 static void work_step(struct job *job)
 {
     struct sweep_job *j = (struct sweep_job *)job;
     if (j->sweep != NULL) {
+        struct cold_wait before =
+            cold_wait_set((struct cold_wait){cold_wait_is_forbidden(), is_stopped, j->member});
         series_sweep_step(j->sweep, j->member->db, j->view, STEP_SERIES);
+        (void)cold_wait_set(before);
     } else {
         retire_search_step(j->retiring, j->member->db, j->view, STEP_SERIES);
     }
@@ -99,6 +111,7 @@ static void begin_step(struct member *m)
     j->sweep = m->series.sweep;
     m->series.sweep = NULL;
     m->series.step_running = true;
+    m->series.step_stops = false;
     member_view_opened(m);
     member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
 }
@@ -148,6 +161,10 @@ static void tick_retiring(struct member *m)
 void member_series_tick(struct member *m)
 {
     struct member_series *s = &m->series;
+    if (s->step_running &&
+        (!member_may_view(m) || !member_may_propose(m) || member_views_are_large(m))) {
+        s->step_stops = true;
+    }
     if (!member_may_view(m)) {
         return;
     }

@@ -8,6 +8,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include <stdatomic.h>
+
 #include "base/bytes.h"
 
 struct member;
@@ -18,6 +20,7 @@ struct member_series {
     /* The search for empty series; NULL: none, or a running step owns it. */
     struct series_sweep *sweep;
     bool step_running;
+    atomic_bool step_stops; /* the step must give up its view instead of reading cold parts */
     bool near_limit;
     bool is_awaited;    /* an erasure waits for the search */
     uint64_t poll_ms;   /* when to look at the budget and the limits again */
