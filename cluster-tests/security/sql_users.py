@@ -96,6 +96,8 @@ class Cluster(Nodes):
     @classmethod
     def setUpClass(cls):
         cls.start(3)
+        # The tests assume one leader, and a sanitizer can stall a node.
+        cls.nodes.run("settings", "set", "raft.election_timeout", "3s")
         cls.anonymous = [(case, cls.enterClassContext(cls.connect(None, node)))
                          for node in (cls.leader, cls.follower) for case in CASES]
         cls.add_users()
