@@ -25,7 +25,7 @@ MUST_CHECK enum err_code catalog_check_memory(struct catalog_share totals, uint6
                                               struct err *e);
 /* The end of a refusal's text. It names no database, because any sender gets it. */
 const char *catalog_limits_advice(const struct catalog *c);
-/* Whether the text has the advice of cluster version 5, so that a retry cannot help. */
+/* Whether the text points to SHOW QUOTAS, so that a retry cannot help. */
 bool catalog_limits_is_refusal(const char *text);
 
 #endif

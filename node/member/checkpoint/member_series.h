@@ -5,10 +5,9 @@
 #ifndef TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
 #define TIDEMARK_NODE_MEMBER_CHECKPOINT_MEMBER_SERIES_H
 
+#include <stdatomic.h>
 #include <stdbool.h>
 #include <stdint.h>
-
-#include <stdatomic.h>
 
 #include "base/bytes.h"
 
