@@ -102,7 +102,10 @@ class Lines:
                 for i in numbers:
                     begin, end = self.offsets[i] + self.header_size, self.offsets[i + 1]
                     body = os.pread(file.fileno(), end - begin, begin)
-                    status, text = post(connection, path, body, headers)
+                    try:
+                        status, text = post(connection, path, body, headers)
+                    except (OSError, http.client.HTTPException) as error:
+                        status, text = "no answer:", repr(error)
                     if status != 204:
                         failures.append(f"{address}{path}: {status} {text[:200]}")
                     if failures:

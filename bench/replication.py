@@ -191,7 +191,8 @@ def disk(report, folder):
     for i in range(128):
         os.pwrite(fd, chunk, i << 20)
     os.fdatasync(fd)
-    report.add("machine: sequential write", "MB/s", 128 / (time.monotonic() - begin))
+    report.add("machine: sequential write", "MB/s",
+               128 * len(chunk) / 1e6 / (time.monotonic() - begin))
     os.close(fd)
     os.unlink(path)
 
