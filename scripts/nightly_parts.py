@@ -93,7 +93,7 @@ def compare(minutes: float, preset: str, counts: dict[tuple[str, str], int]) -> 
 
 
 def install(release: int) -> Command:
-    return Command(2, 2, "installations", f"docker/test/test_install.py --full {release}",
+    return Command(3.5, 2, "installations", f"docker/test/test_install.py --full {release}",
                    "the scan returns all", built="lintian ")
 
 
@@ -119,7 +119,7 @@ PARTS = [
                       {"": SIM_SEEDS or 6000, "--nodes 1": (SIM_SEEDS or 6000) // 4 + 1})]),
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
          ["scripts/build-go-peers duckdb prometheus otel-sender", *build_with_releases("dev")],
-         [tests(30, 30, ctest("dev", "-L nightly"))]),
+         [tests(22, 30, ctest("dev", "-L nightly"))]),
     Part("clients", "the client-side tests of the last release", build("dev"), [
         tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
@@ -141,7 +141,7 @@ PARTS = [
                  **{(name, mode): 204 for name in ("Random", "Scans") for mode in MODES},
                  **{(name, "parallel"): 504 for name in JOINS}})]),
     Part("cold", "the model test with old parts in a bucket", build("dev", PROGRAMS), [
-        model(4, 6, "dev", "--tier")]),
+        model(5, 6, "dev", "--tier")]),
     Part("ended", "the model test and the simulator with series that all retire",
          build("dev", f"simulator {PROGRAMS}"), [
              model(2.5, 6, "dev", "--ended --seeds 200"),
@@ -163,7 +163,7 @@ PARTS = [
     Part("shards", "two clusters behind vmagent and Thanos, also with Docker Compose",
          build_with_peers("thanos vmagent"), [
              script(2, 4, "cluster-tests/metrics/test_shards.py build/dev/bin", ""),
-             script(3, 1, "docker/test/test_shard_containers.py build/dev/bin", "")]),
+             script(4, 1, "docker/test/test_shard_containers.py build/dev/bin", "")]),
     Part("tls", "the failover tests with TLS", build("dev"), [
         tests(4, 6, ctest("dev", "-R '^cluster.(life|cluster-tests.(failover|kill|pause|restart"
                                  "|disk))$'", "TIDEMARK_WITH_TLS=1"))]),
@@ -183,7 +183,7 @@ PARTS = [
     Part("packages", "the .deb and cmake --install, in containers of Debian 12 and 13", [], [
         install(12), install(13)]),
     Part("compose", "the image, built from source, with Docker Compose", build("dev", PROGRAMS), [
-        Command(5, 3, "scenes", "docker/test/test_compose.py --full --programs build/dev/bin",
+        Command(8, 3, "scenes", "docker/test/test_compose.py --full --programs build/dev/bin",
                 "none lost|Prometheus has written|the secure cluster", built="up and healthy")]),
     Part("coverage", "which lines the quick tier does not run; see the log", build("coverage"), [
         quick_tier(10, "coverage"),
