@@ -2,6 +2,8 @@
 /* Intersects a batch of series with the summaries of the cold parts of each VGroup. */
 #include "tsdb/series/cold_listing.h"
 
+#include <stdlib.h>
+
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/cold/cold_wait.h"
@@ -23,9 +25,22 @@ void cold_listing_deinit(struct cold_listing *l)
 
 void cold_listing_add(struct cold_listing *l, const struct series *s)
 {
-    CHECK(l->count == 0 || l->items[l->count - 1].id < s->id);
     l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof *l->items);
     l->items[l->count++] = (struct listing_item){s->id, s->index_created, s->vgroup, false};
+}
+
+static int compare_ids(const void *a, const void *b)
+{
+    uint64_t x = ((const struct listing_item *)a)->id;
+    uint64_t y = ((const struct listing_item *)b)->id;
+    return (x > y) - (x < y);
+}
+
+void cold_listing_sort(struct cold_listing *l)
+{
+    if (l->count > 1) {
+        qsort(l->items, l->count, sizeof *l->items, compare_ids);
+    }
 }
 
 static void add_unlisted(struct unlisted *u, struct listing_item *x)
@@ -75,6 +90,7 @@ static bool mark_vgroup(struct cold_listing *l, const struct tier_state *tier, u
 {
     struct unlisted u = {.items = mem_array(l->count, sizeof(struct listing_item *))};
     for (size_t i = 0; i < l->count; i++) {
+        CHECK(i == 0 || l->items[i - 1].id < l->items[i].id);
         if (l->items[i].vgroup == vgroup) {
             add_unlisted(&u, &l->items[i]);
         }

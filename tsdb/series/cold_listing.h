@@ -23,9 +23,10 @@ struct cold_listing {
 };
 
 void cold_listing_deinit(struct cold_listing *l);
-/* The series of a batch are of one table, and come in the order of their ids. */
+/* The series of a batch are of one table. */
 void cold_listing_add(struct cold_listing *l, const struct series *s);
-/* Removes the listed series from the batch. Returns false if a summary could not be read: the
+void cold_listing_sort(struct cold_listing *l); /* by id */
+/* Removes the listed series from a sorted batch. Returns false if a summary could not be read: the
  * series that it may list are then removed too. 'e' may be NULL. */
 MUST_CHECK bool cold_listing_keep_unlisted(struct cold_listing *l, const struct tsdb_view *v,
                                            const struct table *t, struct err *e);

@@ -20,7 +20,7 @@ enum {
     EMPTY_SHARE = 16,
     GROWTH_SHARE = 8,
     FIND_STEP = 16384,
-    FILTERED_SERIES_MAX = 4 * SWEEP_TABLE_SMALL,
+    AT_ONCE_SERIES_MAX = 4 * SWEEP_TABLE_SMALL,
     /* A search stops after this many series, and a later search finds the rest. */
     FOUND_MAX = SERIES_REMOVAL_MAX,
     LIST_SIZE_MAX = LIMIT_ENTRY_SIZE_MAX / 2,
@@ -135,6 +135,7 @@ static bool is_locally_empty(struct probe *p, const struct table *t, const struc
 
 static void keep_unlisted(struct probe *p, const struct table *t)
 {
+    cold_listing_sort(&p->batch);
     if (!p->ignores_cold && !cold_listing_keep_unlisted(&p->batch, p->view, t, p->failure)) {
         p->failed = true;
     }
@@ -174,39 +175,40 @@ static struct series_choice choose(const struct series_sweep *s, const struct ts
     return series_between(INT64_MIN, takes_all ? INT64_MAX : t->time_floor);
 }
 
-struct filter {
-    struct probe *probe;
-    const struct table *table;
-};
-
-/* Leaves a read error to the search, which probes each accepted series again. */
-static bool may_be_empty(const void *context, const struct series *s)
+/* Ended series with history pile up over the years, and a cursor would copy them all to sort them.
+ * This search takes them as they are stored, so it cannot stop halfway. */
+static void search_at_once(struct series_sweep *s, struct probe *p, const struct table *t)
 {
-    const struct filter *f = context;
-    return f->probe->failed || is_locally_empty(f->probe, f->table, s) || f->probe->failed;
-}
-
-/* Ended series with history pile up over the years. The filter keeps the cursor from copying them
- * in every search. A large table has no filter, because a step cannot end within the filter. */
-static struct series_choice with_filter(struct series_choice choice, const struct filter *f)
-{
-    const struct series_set *set = f->table->series;
-    if (series_set_count(set) + ended_set_live_count(series_set_ended(set)) <=
-        FILTERED_SERIES_MAX) {
-        choice.matches = may_be_empty;
-        choice.context = f;
+    struct ended_scan scan;
+    ended_scan_init(&scan, p->view, t, choose(s, p->view, t));
+    const struct series_set *set = view_series_set(p->view, t);
+    size_t active_count = series_set_count_at(set, p->view->index);
+    for (size_t i = 0;; i++) {
+        const struct series *x = i < active_count ? series_set_at(set, i) : ended_scan_next(&scan);
+        if (x == NULL) {
+            break;
+        }
+        if (x->id >= s->series_id && x->index_created <= s->index && is_locally_empty(p, t, x)) {
+            cold_listing_add(&p->batch, x);
+        }
     }
-    return choice;
+    p->failed |= ended_scan_end(&scan, NULL) != ERR_OK;
+    size_t count = take_batch(&s->found, s->found.count, p, t);
+    s->found.count = count < FOUND_MAX ? count : FOUND_MAX;
 }
 
 /* Returns whether the table is done. */
 static bool search_table(struct series_sweep *s, struct probe *p, const struct table *t,
                          size_t *left)
 {
-    struct probe ahead = {.view = p->view};
-    const struct filter filter = {&ahead, t};
-    struct series_cursor *cursor =
-        series_cursor_open(p->view, t, with_filter(choose(s, p->view, t), &filter));
+    size_t ended_count = ended_set_live_count(series_set_ended(t->series));
+    if (ended_count > 0 && ended_count + series_set_count(t->series) <= AT_ONCE_SERIES_MAX) {
+        p->count = 0;
+        search_at_once(s, p, t);
+        *left -= p->count < *left ? p->count : *left;
+        return true;
+    }
+    struct series_cursor *cursor = series_cursor_open(p->view, t, choose(s, p->view, t));
     series_cursor_seek(cursor, s->series_id);
     const struct series *series = series_cursor_next(cursor);
     /* Stop at series newer than the search, or it might never end. */
@@ -221,9 +223,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
     }
     bool done = series == NULL || series->index_created > s->index;
     p->failed |= series_cursor_close(cursor, ERR_OK, NULL) != ERR_OK;
-    leave_table(&ahead);
     s->found.count = take_batch(&s->found, s->found.count, p, t);
-    *left -= ahead.count < *left ? ahead.count : *left;
     return done;
 }
 

@@ -40,8 +40,8 @@ bool series_sweep_is_outgrown(const struct series_sweep *s, const struct tsdb *d
 bool series_sweep_has_failed(const struct series_sweep *s);
 /* Whether a search or a confirmation needs further steps. */
 bool series_sweep_goes_on(const struct series_sweep *s, const struct tsdb *db);
-/* Looks at up to 'count' series, plus the ended ones of a small table. The view must not be older
- * than that of the last step. */
+/* Looks at up to 'count' series, plus all of one small table that has ended series. The view must
+ * not be older than that of the last step. */
 void series_sweep_step(struct series_sweep *s, struct tsdb *db, const struct tsdb_view *v,
                        size_t count);
 /* How many series the list has. 0: there is no current list. */
