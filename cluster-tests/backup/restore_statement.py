@@ -310,6 +310,36 @@ class OneNode(Case):
         self.sql("DELETE FROM t WHERE v = 5")
         self.assertEqual(self.value("TABLE total"), self.value("SELECT sum(v) FROM t"))
 
+    def test_history_and_views_that_the_source_lacks_follow_again(self):
+        self.sql(REPLACING, FILL)
+        path = self.back_up()
+        self.sql("ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER, 1d FOREVER", *VIEWS)
+        before = self.contents(*ALL, HISTORY)
+        self.sql(PURGE.format(2))
+        self.restore(f"TABLE t FROM BACKUP '{path}'")
+        self.assertNotRegex(str(self.notices), "not counted|stay frozen")
+        self.assertEqual(self.contents(*ALL, HISTORY), before)
+        self.sql("UPDATE t SET v = 0")
+        self.assertEqual(self.value("TABLE total"), 0)
+        self.assertEqual(self.value("SELECT sum(v) FROM t WHERE time > '-infinity'"), 0)
+
+    def test_rows_that_a_newer_view_has_never_counted_give_a_warning(self):
+        self.sql(REPLACING, FILL)
+        path = self.back_up()
+        self.sql("DELETE FROM t WHERE host = 'h0'", *VIEWS, PURGE.format(2))
+        self.restore(f"TABLE t FROM BACKUP '{path}'")
+        self.said("stored but not counted")
+
+    def test_a_newer_level_stays_frozen_where_only_a_coarser_one_has_history(self):
+        self.sql(REPLACING, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER", FILL, PURGE.format(2))
+        path = self.back_up()
+        self.sql("ALTER TABLE t KEEP ROWS FOREVER, '1 minute' FOREVER, 1h FOREVER")
+        before = self.contents(HISTORY)
+        self.restore(f"TABLE t FROM BACKUP '{path}'")
+        self.assertEqual(self.contents(HISTORY), before)
+        self.sql("DELETE FROM t WHERE time BETWEEN to_timestamp(600) AND to_timestamp(1200)")
+        self.said("may still count")
+
     def test_history_returns_and_counts_each_row_once(self):
         self.sql(REPLACING, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER, 1d FOREVER", FILL)
         before = self.contents(HISTORY)

@@ -213,7 +213,9 @@ def drop(h, shape):
 def drop_chunks(h, shape):
     cutoff = f"{literal(h.rng.choice(h.times))}::timestamptz + interval '2 days'"
     mistake = Lose(f"SELECT drop_chunks('{shape.name}', {cutoff})", shape.name)
-    return lost(h, shape, mistake, insert_ahead, makes_point=True)
+    newer_views = rollups.create_view(h, shape) if h.chance(0.3) else []
+    keep, *rest = lost(h, shape, mistake, insert_ahead, makes_point=True)
+    return [keep, *newer_views, *rest]
 
 
 def shorten_retention(h, shape):

@@ -152,3 +152,13 @@ bool restore_list_items(struct restorer *r)
     }
     return !sql_failed(r->x->context);
 }
+
+bool restore_includes(const struct restorer *r, uint64_t live_id)
+{
+    for (uint32_t i = 0; i < r->items.count; i++) {
+        if (((const struct restore_item *)r->items.items[i])->live_id == live_id) {
+            return true;
+        }
+    }
+    return false;
+}

@@ -212,15 +212,17 @@ static bool commit_batch(struct restorer *r, struct row_copy *k)
     return true;
 }
 
-/* The views that are restored too get their buckets from the source, so they lose nothing. */
-static void drop_view_warnings(const struct restorer *r, struct write_losses *losses)
+/* The views that are restored too get their buckets from the source, so they lose nothing. For
+ * the others, only the unfreezing shows whether they count the rows. */
+static void hold_view_warnings(const struct restorer *r, struct restore_item *item,
+                               struct write_losses *losses)
 {
     struct write_loss *frozen = &losses->of[WRITE_LOSS_FROZEN_ROWS];
-    for (uint32_t i = 0; frozen->count > 0 && i < r->items.count; i++) {
-        if (((const struct restore_item *)r->items.items[i])->live_id == frozen->table_id) {
-            *frozen = (struct write_loss){0};
-        }
+    if (frozen->count > 0 && !restore_includes(r, frozen->table_id)) {
+        frozen->count += item->uncounted.count;
+        item->uncounted = *frozen;
     }
+    *frozen = (struct write_loss){0};
     losses->of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
 }
 
@@ -233,7 +235,7 @@ static void count_batch(struct restorer *r, struct row_copy *k)
     }
     uint64_t dropped = losses->of[WRITE_LOSS_EXPIRED_ROWS].count;
     losses->of[WRITE_LOSS_EXPIRED_ROWS] = (struct write_loss){0};
-    drop_view_warnings(r, losses);
+    hold_view_warnings(r, k->item, losses);
     k->item->restored_count += counts[ROW_MISSING] - dropped;
     k->item->expired_count += counts[ROW_EXPIRED] + dropped;
     k->item->displaced_count += counts[ROW_DISPLACED];

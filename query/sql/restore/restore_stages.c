@@ -4,6 +4,7 @@
 
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/restorer.h"
+#include "sql/transaction/transaction_state.h"
 
 /* Cutoffs follow the voters' clocks, which may be ahead of the commit times. */
 enum { CLOCK_LEEWAY_MS = 60 * 1000 };
@@ -158,6 +159,19 @@ static void warn_of_skipped_rows(struct restorer *r, const struct restore_item *
     }
 }
 
+/* The warning also follows an error, because a repeated statement finds those rows present. */
+static void settle_newer_views(struct restorer *r, struct restore_item *item)
+{
+    if (item->has_rows_back && !item->is_left_out && !sql_failed(r->x->context)) {
+        restore_unfreeze_newer_views(r, item);
+    }
+    if (item->uncounted.count > 0) {
+        r->x->transaction->losses.of[WRITE_LOSS_FROZEN_ROWS] = item->uncounted;
+        item->uncounted = (struct write_loss){0};
+        sql_transaction_warn_of_losses(r->x->transaction);
+    }
+}
+
 void restore_run_stages(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
@@ -180,5 +194,8 @@ void restore_run_stages(struct restorer *r)
     }
     restore_constraints(r);
     restore_rules(r);
+    for (uint32_t i = 0; i < r->items.count; i++) {
+        settle_newer_views(r, r->items.items[i]);
+    }
     restore_report_grants(r);
 }

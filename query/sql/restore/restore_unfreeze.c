@@ -7,6 +7,7 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/bucket_walk.h"
 #include "sql/restore/restorer.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -149,4 +150,58 @@ bool restore_unfreeze(struct restorer *r, const struct restore_item *item)
     }
     r->x->backend->unpin(r->x->backend->self, v);
     return !sql_failed(r->x->context);
+}
+
+/* Unfreezes a view unless it is restored itself. Returns its boundary. */
+static int64_t unfreeze_if_newer(struct restorer *r, const struct tsdb_view *before,
+                                 const struct table *view, int64_t frozen_min)
+{
+    int64_t frozen = rollup_frozen_in(before, view);
+    if (frozen <= frozen_min || view->declared.is_filling || restore_includes(r, view->id) ||
+        sql_failed(r->x->context)) {
+        return frozen;
+    }
+    const struct restore_item item = {
+        .name = view->name, .live_id = view->id, .frozen_min = frozen_min};
+    struct tsdb_view *v = NULL;
+    const struct table *live = restore_unfreeze(r, &item) ? restore_pin(r, &item, &v) : NULL;
+    if (live != NULL) {
+        frozen = rollup_frozen_in(v, live);
+        r->x->backend->unpin(r->x->backend->self, v);
+    }
+    return frozen;
+}
+
+void restore_unfreeze_newer_views(struct restorer *r, struct restore_item *item)
+{
+    struct tsdb_view *v = NULL;
+    const struct table *t = restore_pin(r, item, &v);
+    if (t == NULL) {
+        return;
+    }
+    /* A finer level that was added later is empty where only a coarser one has history. There it
+     * equals its rows, but that proves nothing. */
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    int64_t frozen = INT64_MIN;
+    uint64_t frozen_id = 0;
+    for (size_t i = history_levels_of(v->version->catalog, t, levels); i-- > 0;) {
+        frozen = later(frozen, unfreeze_if_newer(r, v, levels[i], frozen));
+        if (frozen > t->time_floor && !restore_includes(r, levels[i]->id)) {
+            frozen_id = levels[i]->id;
+        }
+    }
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(v->version->rollups, t->id, &at)) != NULL;) {
+        const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
+        if (!table_is_history(view) && !restore_includes(r, s->id) &&
+            unfreeze_if_newer(r, v, view, INT64_MIN) > t->time_floor &&
+            frozen_id != item->uncounted.table_id) {
+            frozen_id = s->id;
+        }
+    }
+    r->x->backend->unpin(r->x->backend->self, v);
+    item->uncounted.table_id = frozen_id;
+    if (frozen_id == 0) {
+        item->uncounted.count = 0;
+    }
 }

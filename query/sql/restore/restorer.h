@@ -57,6 +57,8 @@ struct restore_item {
     uint64_t displaced_count; /* rows whose primary key is free, but not another key */
     int64_t cutoff_ms;        /* the live cutoff before the retention was put back; 0: none */
     int64_t frozen_min;       /* of a materialized view: how far it may be unfrozen */
+    /* Rows that came back into frozen buckets of a view that the source lacks. */
+    struct write_loss uncounted;
 };
 
 struct restorer {
@@ -138,6 +140,7 @@ bool restore_source_fail(const struct restore_source *s, const struct err *e);
 /* The relation that the statement names, in the catalog of a source; NULL: it has none. */
 const struct table *restore_find_named(const struct restorer *r, const struct catalog *c);
 bool restore_list_items(struct restorer *r);
+bool restore_includes(const struct restorer *r, uint64_t live_id);
 struct restore_item *restore_item_of(const struct restorer *r,
                                      uint64_t old_relation_id); /* or NULL */
 /* The live relation in the context's catalog, or NULL. */
@@ -216,6 +219,9 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
 bool restore_buckets(const struct restore_source *s, struct restore_item *item,
                      const struct table *old);
 bool restore_unfreeze(struct restorer *r, const struct restore_item *item);
+/* Unfreezes those views and levels of a table that the source lacks. Clears item->uncounted if they
+ * then count all rows. */
+void restore_unfreeze_newer_views(struct restorer *r, struct restore_item *item);
 
 /* --- restore_stages.c --- */
 
