@@ -355,11 +355,12 @@ static void list_state(const struct sql_erasure *er, const struct version *v)
     for (size_t i = 0; i < er->count; i++) {
         const struct rollup_state *s = rollups_find(v->rollups, er->ids[i]);
         if (s != NULL && s->frozen > INT64_MIN) {
-            sql_session_notice(
-                session, "WARNING", SQLSTATE_WARNING,
-                REMAINS "in the frozen buckets of \"%s\", with the tags of their "
-                        "series: unless you have deleted from the view, do so and erase again",
-                catalog_table_of_id(v->catalog, s->id)->name);
+            const struct table *view = catalog_table_of_id(v->catalog, s->id);
+            sql_session_notice(session, "WARNING", SQLSTATE_WARNING,
+                               REMAINS
+                               "in the frozen buckets of \"%s\", with the tags of their "
+                               "series: unless you have deleted from the %s, do so and erase again",
+                               view->name, table_is_history(view) ? "table by tags alone" : "view");
         }
     }
     for (uint32_t i = 0; i < er->slots.count; i++) {
