@@ -47,6 +47,13 @@ FEATURES = [
     "CREATE ALERT busy EVERY 30s AS SELECT max(visits) AS value FROM sites",
     "CREATE VIEW sample AS SELECT * FROM sites TABLESAMPLE BERNOULLI (50)",
     "CREATE VIEW places AS SELECT '(0,1)'::tid AS place",
+    "CREATE VIEW swing AS SELECT delta(gauge_agg(ts, kwh)) FROM meter",
+    "CREATE VIEW states AS SELECT * FROM into_values((SELECT state_agg(ts, 'on') FROM meter))",
+    "CREATE VIEW usage AS SELECT interpolated_delta(counter_agg(ts, kwh), min(ts), '1 year', "
+    "NULL, NULL) FROM meter",
+    "CREATE VIEW exported AS SELECT * FROM pg_export_snapshot()",
+    "CREATE VIEW losses AS SELECT * FROM tidemark_write_account",
+    "CREATE TABLE places_by_default (place text DEFAULT '(0,1)'::tid::text)",
     "CREATE TABLE gauges AS SELECT gauge_agg(ts, kwh) FROM meter",
     "CREATE MATERIALIZED VIEW swings AS "
     "SELECT time_bucket('1 day', ts), gauge_agg(ts, kwh) FROM meter GROUP BY 1",

@@ -73,8 +73,9 @@ static bool may_edit(const struct edit *e)
         sql_hint(c, "It commits by itself. Commit first, or turn on the driver's autocommit.");
     } else if (sql_execution_newest_catalog(x, false) != NULL &&
                catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
-        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "rules need cluster version 5");
-        sql_hint(c, "Run 'tidemark upgrade finalize'.");
+        sql_fail(
+            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+            "rules and continuous queries need cluster version 5: run `tidemark upgrade finalize`");
     }
     return !sql_failed(c) && sql_need_database(x, e->database) &&
            sql_transaction_forbid_rerun(x->transaction, c);

@@ -2,7 +2,6 @@
 /* The normal form of FROM, of the select list, and of the clauses that refer to that list. */
 #include <stdio.h>
 
-#include "proto/cluster_version.h"
 #include "sql/core/sql_guard.h"
 #include "sql/normal/normalizer.h"
 #include "tsdb/catalog/catalog.h"
@@ -55,6 +54,9 @@ static const char *name_item(struct sql_normalizer *n, struct sql_from *from,
         from->table = (struct sql_table_name){.schema = "public", .name = name};
         from->column_aliases = (struct sql_list){0};
     } else if (r->virtual != NULL) {
+        if (strcmp(r->virtual->name, "tidemark_write_account") == 0) {
+            sql_normal_need_version_5(n, from->table.position, "a view of this relation");
+        }
         from->table = (struct sql_table_name){.schema = sql_virtual_schema(r->virtual),
                                               .name = r->virtual->name};
     } else if (from->kind == SQL_FROM_FUNCTION) {
@@ -105,25 +107,16 @@ static struct sql_node *condition_of_merged(struct sql_normalizer *n, const stru
     return all;
 }
 
-static void normal_sample(struct sql_normalizer *n, struct sql_node *sample)
-{
-    struct sql_context *c = n->parser.arena->context;
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "TABLESAMPLE in a view");
-        sql_fail_at(c, sample->position, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
-    }
-    sql_normal_nodes(n, sample->args);
-}
-
 static void normal_from(struct sql_normalizer *n, struct sql_from *from)
 {
     if (from->kind == SQL_FROM_SUBQUERY) {
         sql_normal_select(n, from->select, true);
     } else if (from->kind == SQL_FROM_FUNCTION) {
+        sql_normal_check_version(n, from->function, NULL);
         sql_normal_nodes(n, from->function->args);
     } else if (from->sample != NULL) {
-        normal_sample(n, from->sample);
+        sql_normal_need_version_5(n, from->sample->position, "TABLESAMPLE in a view");
+        sql_normal_nodes(n, from->sample->args);
     } else if (from->kind == SQL_FROM_JOIN) {
         normal_from(n, from->left);
         normal_from(n, from->right);
