@@ -90,9 +90,9 @@ static void expect_rule(void (*scene)(const struct world_options *options), unsi
                         unsigned weaken_sql, const char *violation)
 {
     struct world_options options = usual;
-    scene(&options);
+    char text[TEXT_SIZE];
+    EXPECT_STR(dies(scene, &options, text) ? text : "no violation", "no violation");
     if (MEMBER_CAN_WEAKEN != 0) {
-        char text[TEXT_SIZE];
         options.weaken = weaken;
         options.weaken_sql = weaken_sql;
         EXPECT(dies(scene, &options, text));
