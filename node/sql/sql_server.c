@@ -142,12 +142,14 @@ static bool signal_connection(void *owner, int32_t process_id, bool terminate)
     for (c = LIST_FIRST(&s->connections); c != NULL && c->process_id != (uint32_t)process_id;) {
         c = LIST_NEXT(c, entry);
     }
-    if (c != NULL && terminate) {
-        sql_connection_end(c, &terminated, true);
-    } else if (c != NULL && c->task != NULL) {
-        sql_task_cancel(c->task);
-    } else if (c != NULL) {
-        sql_protocol_cancel(c->protocol);
+    if (c != NULL) {
+        if (terminate) {
+            sql_connection_end(c, &terminated, true);
+        } else if (c->task != NULL) {
+            sql_task_cancel(c->task);
+        } else {
+            sql_protocol_cancel(c->protocol);
+        }
     }
     pthread_mutex_unlock(&s->mutex);
     return c != NULL || sql_activities_mark(s->activities, process_id);
