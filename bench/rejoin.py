@@ -25,7 +25,7 @@ ROWS = 200  # of a write
 NOISE_ROWS = 13000  # of one that is to be large
 MIB = 1 << 20
 SENT = 10 * 1000**3  # bytes of a checkpoint that is sent
-STEADY_SECONDS = 35  # a node looks every 30 s whether it can give memory back
+STEADY_SECONDS = 35  # a node looks at least every 30 s whether it can give memory back
 
 
 def gap_between(writer, begin, end):

@@ -42,7 +42,8 @@ struct host {
     size_t jobs_out;      /* jobs in flight, of both the member and the services */
     struct job give_back; /* the periodic job that returns freed memory to the OS */
     bool give_back_out;
-    uint64_t give_back_ms;
+    uint64_t give_back_ms;       /* when it last began */
+    uint64_t give_back_pause_ms; /* set by the job */
     struct host_memory memory;
     bool announced;       /* the event "ready" was logged */
     bool stopped;         /* the member has reported that it has stopped */

@@ -16,7 +16,10 @@ enum {
     LONG_JOB_GRACE_MS = 15000,
     HUNG_DISK_LOOK_MS = 100,
     LOOKUP_GRACE_MS = 1000,
-    GIVE_BACK_MS = 30000
+    GIVE_BACK_URGENT_MS = 500,
+    GIVE_BACK_MIN_MS = 3000,
+    GIVE_BACK_MAX_MS = 30000,
+    GIVE_BACK_PAUSE_FACTOR = 250, /* the pause, as a multiple of the time that the last one took */
 };
 
 static uint64_t now_ms(const struct host *h)
@@ -255,8 +258,12 @@ static void end_if_hung(struct host *h)
 
 static void work_give_back(struct job *job)
 {
-    (void)job;
+    uint64_t begin_ns = uv_hrtime();
     mem_give_back();
+    uint64_t pause_ms = (uv_hrtime() - begin_ns) * GIVE_BACK_PAUSE_FACTOR / 1000000;
+    pause_ms = pause_ms > GIVE_BACK_MIN_MS ? pause_ms : GIVE_BACK_MIN_MS;
+    ((struct host *)job->context)->give_back_pause_ms =
+        pause_ms < GIVE_BACK_MAX_MS ? pause_ms : GIVE_BACK_MAX_MS;
 }
 
 static void done_give_back(struct job *job)
@@ -265,19 +272,18 @@ static void done_give_back(struct job *job)
 }
 
 /* Periodically returns freed heap memory to the OS. Replaying a long log, or a compaction, may
- * leave hundreds of megabytes unused. */
+ * leave hundreds of megabytes unused. Until then, each arena also holds the peak of its largest job,
+ * and such jobs grow with the age of the data. So it runs as often as is cheap. */
 static void give_back_memory(struct host *h)
 {
-    enum { URGENT_PAUSE_MS = 500 };
     bool is_urgent =
         host_memory_tick(&h->memory, now_ms(h), h->stopped ? 0 : member_memory_reserve(h->member));
-    uint64_t early_ms = is_urgent ? GIVE_BACK_MS - URGENT_PAUSE_MS : 0;
-    if (h->give_back_out || now_ms(h) + early_ms < h->give_back_ms || h->asked_to_stop ||
-        h->stopped) {
+    if (h->give_back_out || h->asked_to_stop || h->stopped ||
+        now_ms(h) < h->give_back_ms + (is_urgent ? GIVE_BACK_URGENT_MS : h->give_back_pause_ms)) {
         return;
     }
     h->give_back_out = true;
-    h->give_back_ms = now_ms(h) + GIVE_BACK_MS;
+    h->give_back_ms = now_ms(h);
     h->give_back = (struct job){.lane = LANE_POOL,
                                 .first = is_urgent,
                                 .work = work_give_back,
