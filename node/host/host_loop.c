@@ -272,8 +272,8 @@ static void done_give_back(struct job *job)
 }
 
 /* Periodically returns freed heap memory to the OS. Replaying a long log, or a compaction, may
- * leave hundreds of megabytes unused. Until then, each arena also holds the peak of its largest job,
- * and such jobs grow with the age of the data. So it runs as often as is cheap. */
+ * leave hundreds of megabytes unused. Between two runs, each arena also holds the peak of its
+ * largest job, so the pause is as short as the cost of a run allows. */
 static void give_back_memory(struct host *h)
 {
     bool is_urgent =

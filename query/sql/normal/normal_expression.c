@@ -407,7 +407,7 @@ void sql_normal_need_version_5(struct sql_normalizer *n, uint32_t position, cons
     }
 }
 
-/* The other functions of version 5 take or return one of its types. */
+/* The list omits the functions that take or return a type of version 5. */
 void sql_normal_check_version(struct sql_normalizer *n, const struct sql_node *node,
                               const struct sql_expr *value)
 {
