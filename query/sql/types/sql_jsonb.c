@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/hash.h"
 #include "base/text/json_text.h"
 #include "sql/core/sql_guard.h"
@@ -203,6 +204,8 @@ static int compare_numbers(struct bytes a, struct bytes b)
 
 static int compare_strings(struct bytes a, struct bytes b)
 {
+    CHECK(a.size >= 2); /* the quotes */
+    CHECK(b.size >= 2);
     if (!bytes_has(a, '\\') && !bytes_has(b, '\\')) {
         return sign_of(
             bytes_compare(bytes_of(a.data + 1, a.size - 2), bytes_of(b.data + 1, b.size - 2)));
