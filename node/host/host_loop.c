@@ -19,7 +19,7 @@ enum {
     GIVE_BACK_URGENT_MS = 500,
     GIVE_BACK_MIN_MS = 3000,
     GIVE_BACK_MAX_MS = 30000,
-    GIVE_BACK_PAUSE_FACTOR = 250, /* the pause, as a multiple of the time that the last one took */
+    GIVE_BACK_PAUSE_FACTOR = 100, /* the pause, as a multiple of the time that the last one took */
 };
 
 static uint64_t now_ms(const struct host *h)

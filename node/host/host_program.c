@@ -125,6 +125,18 @@ static const char *read_variable(const char *name)
     return getenv(name); /* NOLINT(concurrency-mt-unsafe): nothing changes it */
 }
 
+/* glibc allows eight arenas for each core. Jobs move between threads, so each arena grows to the
+ * peak of the largest job and fragments on its own. The operator's setting takes precedence. */
+static void limit_arenas(void)
+{
+    enum { ARENAS_PER_CORE = 2 };
+    const char *tunables = read_variable("GLIBC_TUNABLES");
+    if (read_variable("MALLOC_ARENA_MAX") == NULL &&
+        (tunables == NULL || strstr(tunables, "glibc.malloc.arena_max") == NULL)) {
+        (void)mallopt(M_ARENA_MAX, ARENAS_PER_CORE * (int)uv_available_parallelism());
+    }
+}
+
 static struct s3_sources s3_sources_of(const struct config *config, struct io *io)
 {
     return (struct s3_sources){.io = io,
@@ -186,6 +198,7 @@ static int run(const struct config *config, struct io *io, const char *notify_so
         log_warn(&log, "node", "external-dir-temporary", "reason=\"%s\"", e.text);
     }
     set_budget(&options);
+    limit_arenas();
     if (fit_address_space(&options, &e) != ERR_OK ||
         run_with_threads(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);
