@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/pages.h"
 #include "tsdb/cold/cold_wait.h"
 #include "tsdb/store/part_summary.h"
 #include "tsdb/tier/tier_state.h"
@@ -19,13 +20,20 @@ struct unlisted {
 
 void cold_listing_deinit(struct cold_listing *l)
 {
+    /* The next batch belongs to another thread, whose arena could not reuse these pages. */
+    pages_discard(l->items, l->capacity * sizeof *l->items);
     mem_free(l->items);
     *l = (struct cold_listing){0};
 }
 
+void cold_listing_reserve(struct cold_listing *l, size_t count)
+{
+    l->items = mem_grow(l->items, &l->capacity, count, sizeof *l->items);
+}
+
 void cold_listing_add(struct cold_listing *l, const struct series *s)
 {
-    l->items = mem_grow(l->items, &l->capacity, l->count + 1, sizeof *l->items);
+    cold_listing_reserve(l, l->count + 1);
     l->items[l->count++] = (struct listing_item){s->id, s->index_created, s->vgroup, false};
 }
 
@@ -41,6 +49,11 @@ void cold_listing_sort(struct cold_listing *l)
     if (l->count > 1) {
         qsort(l->items, l->count, sizeof *l->items, compare_ids);
     }
+}
+
+static int compare_pointed_ids(const void *a, const void *b)
+{
+    return compare_ids(*(struct listing_item *const *)a, *(struct listing_item *const *)b);
 }
 
 static void add_unlisted(struct unlisted *u, struct listing_item *x)
@@ -88,13 +101,13 @@ static void remove_listed(struct unlisted *u, const struct part *p,
 static bool mark_vgroup(struct cold_listing *l, const struct tier_state *tier, unsigned vgroup,
                         const struct table *t, struct err *e)
 {
-    struct unlisted u = {.items = mem_array(l->count, sizeof(struct listing_item *))};
+    struct unlisted u = {.items = mem_alloc(l->count * sizeof(struct listing_item *))};
     for (size_t i = 0; i < l->count; i++) {
-        CHECK(i == 0 || l->items[i - 1].id < l->items[i].id);
         if (l->items[i].vgroup == vgroup) {
             add_unlisted(&u, &l->items[i]);
         }
     }
+    qsort((void *)u.items, u.count, sizeof(struct listing_item *), compare_pointed_ids);
     bool has_read_all = true;
     for (size_t i = tier_state_position(tier, vgroup, u.index_oldest);
          i < tier->part_counts[vgroup] && u.count > 0; i++) {

@@ -23,10 +23,12 @@ struct cold_listing {
 };
 
 void cold_listing_deinit(struct cold_listing *l);
-/* The series of a batch are of one table. */
+/* Makes room for 'count' series, so that a large batch is not copied as it grows. */
+void cold_listing_reserve(struct cold_listing *l, size_t count);
+/* The series of a batch are of one table, and may come in any order. */
 void cold_listing_add(struct cold_listing *l, const struct series *s);
 void cold_listing_sort(struct cold_listing *l); /* by id */
-/* Removes the listed series from a sorted batch. Returns false if a summary could not be read: the
+/* Removes the listed series from the batch. Returns false if a summary could not be read: the
  * series that it may list are then removed too. 'e' may be NULL. */
 MUST_CHECK bool cold_listing_keep_unlisted(struct cold_listing *l, const struct tsdb_view *v,
                                            const struct table *t, struct err *e);

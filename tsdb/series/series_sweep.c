@@ -135,7 +135,6 @@ static bool is_locally_empty(struct probe *p, const struct table *t, const struc
 
 static void keep_unlisted(struct probe *p, const struct table *t)
 {
-    cold_listing_sort(&p->batch);
     if (!p->ignores_cold && !cold_listing_keep_unlisted(&p->batch, p->view, t, p->failure)) {
         p->failed = true;
     }
@@ -145,6 +144,7 @@ static void keep_unlisted(struct probe *p, const struct table *t)
 static size_t take_batch(struct found *f, size_t at, struct probe *p, const struct table *t)
 {
     keep_unlisted(p, t);
+    cold_listing_sort(&p->batch);
     for (size_t i = 0; i < p->batch.count; i++, at++) {
         f->table_ids = mem_grow(f->table_ids, &f->table_capacity, at + 1, sizeof(uint64_t));
         f->ids = mem_grow(f->ids, &f->capacity, at + 1, sizeof(uint64_t));
@@ -204,6 +204,7 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
     size_t ended_count = ended_set_live_count(series_set_ended(t->series));
     if (ended_count > 0 && ended_count + series_set_count(t->series) <= AT_ONCE_SERIES_MAX) {
         p->count = 0;
+        cold_listing_reserve(&p->batch, ended_count + series_set_count(t->series));
         search_at_once(s, p, t);
         *left -= p->count < *left ? p->count : *left;
         return true;

@@ -32,10 +32,11 @@ static void expect_unlisted(struct fixture *f, bool can_read)
     struct tsdb_view *v = tsdb_view_pin(f->db);
     const struct table *t = catalog_table(v->version->catalog, 0);
     struct cold_listing l = {0};
-    for (size_t i = 0; i < HOST_COUNT; i++) {
-        cold_listing_add(&l, series_set_at(t->series, i));
+    for (size_t i = 0; i < HOST_COUNT; i++) { /* out of order, as ended files have them */
+        cold_listing_add(&l, series_set_at(t->series, i * 7 % HOST_COUNT));
     }
     EXPECT(cold_listing_keep_unlisted(&l, v, t, NULL) == can_read);
+    cold_listing_sort(&l);
     REQUIRE_UINT(l.count, can_read ? HOST_COUNT / PERIOD : 0);
     for (size_t i = 0; i < l.count; i++) {
         EXPECT_UINT(l.items[i].id, series_set_at(t->series, (i * PERIOD) + COOLINGS)->id);
