@@ -113,6 +113,19 @@ def move_parts(client):
         raise Interrupted(str(error)) from error
 
 
+class Deletions:
+    """Only the deletion of objects lowers their released bytes. n1 is never killed."""
+
+    def __init__(self):
+        self.released = 0
+
+    def __call__(self, client):
+        before = self.released
+        self.released = client.cluster.metrics(0)["tidemark_tier_released_bytes"]
+        if self.released >= before:
+            raise NoEffect
+
+
 def back_up(client):
     cluster = client.cluster
     client.command("backup", cluster.backup)
@@ -140,7 +153,8 @@ def lanes():
          Feature("export and import", 15,
                  Transient("d", export_and_import, ["DROP DATABASE IF EXISTS {0} CASCADE"]))],
         [Feature("slots", 5, consume_changes),
-         Feature("tiering", 30, move_parts)],
+         Feature("tiering", 30, move_parts),
+         Feature("deletion of objects", 10, Deletions())],
         [Feature("vacuum", 30, vacuum),
          Feature("backup, archive, pruning", 30, back_up),
          Feature("equal hashes", 30, compare_hashes)],

@@ -39,7 +39,9 @@ class Servers(DistantCluster, ClockCluster):
             "--wal-segment-size=4MiB", "--metrics-without-login", f"--object-store={store}",
             "--object-cache-size=8MiB", "--memory=1GiB", f"--webhook=soak={receiver.url}",
             # By the test clock, a failover is a long outage, after which alerts wait two minutes.
-            "--test-alert-speed=10"])
+            "--test-alert-speed=10",
+            # An object is deleted after a day of claims, which the test clock does not advance.
+            "--test-claim-seconds=3"])
         self.links.shape(ROUND_TRIP_MS)
         for variables in self.variables.values():
             del variables["FAKETIME_NO_CACHE"]  # it would read a file for each look at the clock

@@ -87,6 +87,8 @@ struct config {
     struct receivers receivers; /* has the URLs of those two */
     uint64_t test_alert_speed;  /* not in --help */
 
+    uint64_t test_claim_seconds; /* not in --help; 0: an hour */
+
     /* Bytes that all SQL statements together may spill to disk; 0: no spilling. */
     uint64_t spill_size_max;
     uint64_t wal_segment_size; /* in bytes; applies when a data directory is created */

@@ -120,6 +120,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         options.tier.url = c->object_store;
         options.tier.stores = &h->archive_stores.stores;
         options.tier.cold = host_cold_store(h->cold);
+        options.tier.claim_ms = c->test_claim_seconds * 1000;
     }
     h->member = member_open(&options, uv_now(&h->loop));
 }

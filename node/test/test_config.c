@@ -151,6 +151,7 @@ static const struct sample samples[] = {
     {"webhook", {"a=http://h", "b=http://h", "c=http://h"}, false},
     {"notify-health", {"a", "b", "a,b"}, false},
     {"notify-ca-file", {"a", "b", "c"}, false},
+    {"test-claim-seconds", {"1", "2", "3"}, true},
     {"test-log-keep", {"1", "2", "3"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
     {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},
