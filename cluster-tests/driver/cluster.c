@@ -406,10 +406,11 @@ void cluster_resume(struct cluster *c, size_t node)
     process_resume(&node_of(c, node)->process);
 }
 
+/* RLIMIT_AS would let each arena of glibc fill the 64 MiB that it has already reserved. */
 void cluster_take_memory(struct cluster *c, size_t node)
 {
     const struct rlimit limit = {.rlim_cur = 1, .rlim_max = 1};
-    if (prlimit(node_of(c, node)->process.id, RLIMIT_AS, &limit, NULL) != 0) {
+    if (prlimit(node_of(c, node)->process.id, RLIMIT_DATA, &limit, NULL) != 0) {
         cluster_fail(c, "%s: its memory can't be limited", cluster_name(c, node));
     }
 }

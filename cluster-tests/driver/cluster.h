@@ -69,7 +69,7 @@ void cluster_kill(struct cluster *c, size_t node); /* sends SIGKILL */
 void cluster_stop(struct cluster *c, size_t node);
 void cluster_pause(struct cluster *c, size_t node);
 void cluster_resume(struct cluster *c, size_t node);
-/* Limits the node's address space, so that it can get no more memory. */
+/* Limits the node's writable mappings, so that it can get no more memory. */
 void cluster_take_memory(struct cluster *c, size_t node);
 /* Injects a disk fault into a 'faulty' node (testkit/lossy_io.h): "eio", "hang MS" or "room N".
  * NULL restores normal behavior. */
