@@ -525,14 +525,29 @@ class Secured(Journey, Console):
         page.script("document.querySelector('#repairs').scrollIntoView()")
         shoot("repairs")
 
+    def await_write_rate(self):
+        page.wait("the write rate", lambda: page.script(
+            f"return {CHART.replace('#chart', '#rate-chart')}.data.datasets[0].data"
+            ".some(point => point.y > 0)"))
+
+    def test_the_write_rate_includes_the_rows_of_a_leader_that_answered_late(self):
+        go_to("Cluster")
+        page.find("#health", "Healthy")
+        page.script("""window.realFetch = fetch;
+            window.fetch = async (...request) => new Response(
+                (await (await realFetch(...request)).text())
+                    .replace(/"role": *"leader"/, '"role":"unreachable"'));""")
+        page.find("#health", "No leader")
+        self.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO[:500]), self.node)
+        page.script("window.fetch = realFetch")
+        self.await_write_rate()
+
     def test_the_cluster_page_shows_writes_a_killed_leader_and_the_loss_of_the_majority(self):
         go_to("Cluster")
         page.find("#health", "Healthy")
         page.find("#rate", "0")
         self.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO[:500]), self.node)
-        page.wait("the write rate", lambda: page.script(
-            f"return {CHART.replace('#chart', '#rate-chart')}.data.datasets[0].data"
-            ".some(point => point.y > 0)"))
+        self.await_write_rate()
         shoot("cluster")
         leader = self.nodes.await_leader()
         if leader == self.node:  # an election has happened meanwhile

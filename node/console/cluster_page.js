@@ -12,7 +12,7 @@ const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare
 const BACKUP_AGE_MAX = 26 * HOUR; // as in the alert TidemarkBackupOld
 
 let plot = null;
-let counters = new Map(); // of a node's id: its last status
+const counters = new Map(); // of a node's id: its last status, also if it has missed a poll since
 let rates = [];
 
 const isUp = node => node.role !== 'unreachable';
@@ -131,7 +131,7 @@ function drawRate(nodes) {
     const continues = old && old.start_counter === node.start_counter && node.uptime_ms > old.uptime_ms;
     return continues ? [(node.rows_written - old.rows_written) * SECOND / (node.uptime_ms - old.uptime_ms)] : [];
   });
-  counters = new Map(nodes.map(node => [node.self.id, node]));
+  nodes.forEach(node => counters.set(node.self.id, node));
   rates = rates.filter(point => point.x > now - RATE_SPAN_MAX);
   if (parts.length > 0) {
     rates.push({ x: now, y: Math.round(sum(parts)) });
