@@ -202,6 +202,13 @@ class VictoriaMetrics(Peer):
         ])
 
     def settle(self):
+        """One forced merge can leave several parts, so it is repeated while it saves space."""
+        before = self.merge()
+        while (size := self.merge()) < 0.999 * before:
+            before = size
+        return min(before, size)
+
+    def merge(self) -> int:
         self.get("/internal/force_flush")
         self.get("/internal/force_merge")
         sizes = []
