@@ -49,6 +49,7 @@ endif()
 
 # Alerts.
 cluster_python_test(alerts alerts/test_rules.py CLASSES Statements Failures)
+cluster_python_test(alerts alerts/test_receivers.py CLASSES Receivers)
 cluster_python_test(alerts alerts/test_faults.py CLASSES Failover)
 cluster_python_test(alerts alerts/test_peers.py CLASSES Alertmanager)
 cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Nodes)

@@ -16,6 +16,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         status = self.server.status
         self.server.header_names.update(name.lower() for name in self.headers)
+        self.server.authorization = self.headers["authorization"]
         try:
             body = json.loads(self.rfile.read(int(self.headers["content-length"])))
             (self.server.bodies if status == 200 else self.server.refused).append(body)
@@ -35,17 +36,21 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Receiver(http.server.ThreadingHTTPServer):
     """While 'status' is None, requests hang."""
 
-    def __init__(self, certs: str | None = None) -> None:
+    def __init__(self, certs: str | None = None, client_ca: str | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         if certs:
             tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             tls.load_cert_chain(f"{certs}/node.crt", f"{certs}/node.key")
+            if client_ca:
+                tls.verify_mode = ssl.CERT_REQUIRED
+                tls.load_verify_locations(client_ca)
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if certs else 'http'}://127.0.0.1:{self.server_port}/secret"
         self.status: int | None = 200
         self.bodies: list[Any] = []
         self.refused: list[Any] = []
         self.header_names: set[str] = set()
+        self.authorization: str | None = None  # of the last request
         self.released = threading.Event()
         threading.Thread(target=self.serve_forever, args=[0.02]).start()
 

@@ -158,6 +158,11 @@ static void set_options(struct transfer *t, CURL *curl)
         (void)libcurl.easy_setopt(curl, CURLOPT_CAINFO, r->ca_bundle);
         (void)libcurl.easy_setopt(curl, CURLOPT_CAPATH, NULL);
     }
+    if (r->cert_file != NULL) {
+        (void)libcurl.easy_setopt(curl, CURLOPT_SSLCERT, r->cert_file);
+        (void)libcurl.easy_setopt(curl, CURLOPT_SSLKEY, r->key_file);
+        (void)libcurl.easy_setopt(curl, CURLOPT_KEYPASSWD, ""); /* never ask on a terminal */
+    }
     if (r->method[0] == 'P') { /* PUT and POST */
         (void)libcurl.easy_setopt(curl, CURLOPT_UPLOAD, 1L);
         (void)libcurl.easy_setopt(curl, CURLOPT_INFILESIZE_LARGE, (curl_off_t)r->body.size);
@@ -199,6 +204,11 @@ static enum err_code fail(const struct transfer *t, CURLcode result, const char 
                        "CA's file in %s",
                        peer, why,
                        t->request->ca_option != NULL ? t->request->ca_option : "AWS_CA_BUNDLE");
+    }
+    if (result == CURLE_SSL_CERTPROBLEM ||
+        (result == CURLE_BAD_FUNCTION_ARGUMENT && t->request->cert_file != NULL)) {
+        return err_set(e, ERR_PERMISSION, "cannot load the client certificate for %s: %s", peer,
+                       why);
     }
     if (result == CURLE_URL_MALFORMAT) {
         return err_set(e, ERR_INVALID, "the endpoint of %s is invalid: %s", peer, why);

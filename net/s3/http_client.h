@@ -16,9 +16,10 @@ struct http_client_request {
     struct bytes body;     /* the body of a PUT or POST */
     const char *ca_bundle; /* "": use the system's CA certificates */
     const char *ca_option; /* the option that sets ca_bundle, for messages; NULL: AWS_CA_BUNDLE */
-    bool is_direct;        /* bypass any proxy */
-    size_t size_max;       /* limit for the response body */
-    uint64_t stall_ms;     /* fail if no byte is transferred for this long */
+    const char *cert_file, *key_file; /* a client certificate and its key, in PEM; may be NULL */
+    bool is_direct;                   /* bypass any proxy */
+    size_t size_max;                  /* limit for the response body */
+    uint64_t stall_ms;                /* fail if no byte is transferred for this long */
     /* Polled only after the request has run for half a second, so that a cancelled job can still
      * make quick cleanup requests. May be NULL. */
     bool (*is_cancelled)(const void *context);
@@ -35,7 +36,8 @@ void http_client_close(struct http_client *h); /* accepts NULL */
 
 /* Sends the request and appends the response body to 'out', even a partial body. Any HTTP status
  * gives ERR_OK. ERR_UNAVAILABLE: there is no complete response. ERR_INVALID: a retry cannot help.
- * ERR_CANCELLED: is_cancelled() returned true. */
+ * ERR_CANCELLED: is_cancelled() returned true. ERR_PERMISSION: the client certificate or its key
+ * cannot be loaded. */
 MUST_CHECK enum err_code http_client_send(struct http_client *h,
                                           const struct http_client_request *request,
                                           struct buf *out, long *status, struct err *e);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Delivers notifications to one URL, one request at a time. Each request has a thread of its own,
  * so a receiver that hangs delays nothing else. */
+#include <stdlib.h>
+
 #include "base/backoff.h"
+#include "io/secret_file.h"
 #include "node/alerts/alerting_parts.h"
 #include "node/alerts/notification.h"
 #include "s3/http_client.h"
@@ -47,17 +50,90 @@ static bool gives_up(const void *post)
     return p->is_cancelled || io_monotonic_us(p->io) >= p->deadline_us;
 }
 
+/* Returns the variable that makes libcurl use a proxy for the URL, or NULL. */
+static const char *find_proxy(const char *url)
+{
+    static const char *const plain[] = {"http_proxy", "all_proxy", "ALL_PROXY", NULL};
+    static const char *const secure[] = {"https_proxy", "HTTPS_PROXY", "all_proxy", "ALL_PROXY",
+                                         NULL};
+    const char *const *name = strncmp(url, "https:", strlen("https:")) == 0 ? secure : plain;
+    for (; *name != NULL; name++) {
+        const char *value = getenv(*name); /* NOLINT(concurrency-mt-unsafe): nothing changes it */
+        if (value != NULL && value[0] != '\0') {
+            break;
+        }
+    }
+    return *name;
+}
+
 /* The errors of libcurl may quote the URL, so they are replaced. */
-static enum err_code send_post(struct post *p, struct bytes body, struct err *e)
+static enum err_code explain(const struct post *p, enum err_code code, long status, struct err *e)
+{
+    const char *proxy = find_proxy(p->receivers->urls[p->url].url);
+    struct err cause;
+    if (code == ERR_PERMISSION) {
+        return err_set(e, ERR_UNAVAILABLE,
+                       "its --notify-cert-file and --notify-key-file are not a readable "
+                       "certificate and its key, in PEM and without a password");
+    }
+    if (code == ERR_INVALID) {
+        (void)err_set(&cause, code,
+                      "its certificate, URL or response is invalid, or libcurl is missing; name a "
+                      "private CA with --notify-ca-file");
+    } else if (code != ERR_OK) {
+        (void)err_set(&cause, code, "%s",
+                      gives_up(p) ? "it has not answered within 10 s"
+                                  : "the connection failed; check its address, that it runs, and "
+                                    "whether it needs a client certificate");
+    } else {
+        (void)err_set(&cause, ERR_UNAVAILABLE, "it answered with the HTTP status %ld", status);
+    }
+    return proxy == NULL ? err_set(e, ERR_UNAVAILABLE, "%s", cause.text)
+                         : err_set(e, ERR_UNAVAILABLE,
+                                   "%s; this may come from the proxy in the node's variable %s, "
+                                   "unless no_proxy lists the receiver's host",
+                                   cause.text, proxy);
+}
+
+/* The token is read for each request, so a new one needs no restart. Every user may read the error,
+ * so it leaves out the path. */
+static enum err_code put_headers(const struct post *p, struct buf *out, struct err *e)
 {
     /* Without the empty header, libcurl waits a second for a server that sends no 100 Continue. */
-    static const char headers[] = "content-type:application/json\0expect:";
+    static const char common[] = "content-type:application/json\0expect:";
+    char token[SECRET_FILE_SIZE_MAX + 1];
+    char *path = receivers_find_file(p->receivers, p->receivers->urls[p->url].name, RECEIVER_TOKEN);
+    enum err_code code = ERR_OK;
+    buf_put(out, common, sizeof common);
+    if (path != NULL && secret_file_read(p->io, path, token, e) == ERR_OK && token[0] != '\0') {
+        buf_printf(out, "authorization:Bearer %s", token);
+        buf_put_u8(out, 0);
+    } else if (path != NULL) {
+        code = err_set(e, ERR_UNAVAILABLE,
+                       "its --notify-token-file cannot be read, or does not hold one line");
+    }
+    mem_free(path);
+    return code;
+}
+
+static enum err_code send_post(struct post *p, struct bytes body, struct err *e)
+{
+    const struct receiver_url *u = &p->receivers->urls[p->url];
+    struct buf headers = {0};
+    if (put_headers(p, &headers, e) != ERR_OK) {
+        buf_deinit(&headers);
+        return ERR_UNAVAILABLE;
+    }
+    char *cert_file = receivers_find_file(p->receivers, u->name, RECEIVER_CERT);
+    char *key_file = receivers_find_file(p->receivers, u->name, RECEIVER_KEY);
     const struct http_client_request request = {.peer = "the receiver",
                                                 .method = "POST",
-                                                .url = p->receivers->urls[p->url].url,
-                                                .headers = bytes_of(headers, sizeof headers),
+                                                .url = u->url,
+                                                .headers = buf_bytes(&headers),
                                                 .body = body,
                                                 .ca_bundle = p->receivers->ca_file,
+                                                .cert_file = cert_file,
+                                                .key_file = key_file,
                                                 .size_max = LIMIT_MIB,
                                                 .stall_ms = TIMEOUT_MS,
                                                 .is_cancelled = gives_up,
@@ -67,19 +143,10 @@ static enum err_code send_post(struct post *p, struct bytes body, struct err *e)
     p->deadline_us = io_monotonic_us(p->io) + TIMEOUT_MS * UINT64_C(1000);
     enum err_code code = http_client_send(p->client, &request, &response, &status, e);
     buf_deinit(&response);
-    if (code == ERR_INVALID) {
-        return err_set(e, ERR_UNAVAILABLE,
-                       "its certificate, URL or response is invalid, or libcurl is missing; name a "
-                       "private CA with --notify-ca-file");
-    }
-    if (code != ERR_OK) {
-        return err_set(e, ERR_UNAVAILABLE, "%s",
-                       gives_up(p) ? "it has not answered within 10 s"
-                                   : "the connection failed; check its address, and that it runs");
-    }
-    return status / 100 == 2
-               ? ERR_OK
-               : err_set(e, ERR_UNAVAILABLE, "it answered with the HTTP status %ld", status);
+    buf_deinit(&headers);
+    mem_free(cert_file);
+    mem_free(key_file);
+    return code == ERR_OK && status / 100 == 2 ? ERR_OK : explain(p, code, status, e);
 }
 
 enum err_code sender_post_once(struct io *io, const struct receivers *r, size_t url,

@@ -510,7 +510,7 @@ static enum err_code read_receivers(struct config *c, struct err *e)
         return err_wrap(e, "--webhook");
     }
     (void)receivers_select(&c->receivers, c->receivers.health, &unknown);
-    return unknown.size == 0 ? ERR_OK
+    return unknown.size == 0 ? receivers_check_files(&c->receivers, e)
                              : err_set(e, ERR_INVALID,
                                        "--notify-health names an unknown receiver: define it with "
                                        "--webhook NAME=URL or --alertmanager NAME=URL");

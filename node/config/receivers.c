@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/hash.h"
+#include "base/mem.h"
 #include "base/text/ascii.h"
 
 #define ALERTS_PATH "/api/v2/alerts"
@@ -81,6 +82,69 @@ enum err_code receivers_add(struct receivers *r, const char *option, bool is_web
         r->urls[r->count++] = u;
     }
     return ERR_OK;
+}
+
+/* Returns the first file that the list gives for the name. It is empty if there is none. */
+static struct bytes find_file(const char *list, struct bytes name)
+{
+    for (struct bytes item; receivers_next(&list, &item);) {
+        if (bytes_equal(name_of(item), name)) {
+            return bytes_of(item.data + name.size + 1, item.size - name.size - 1);
+        }
+    }
+    return bytes_str("");
+}
+
+/* Returns what is wrong with an item of the option, or NULL. 'rest' has the items after it. */
+static const char *judge_file(const struct receivers *r, enum receiver_file kind, struct bytes item,
+                              const char *rest)
+{
+    struct bytes name = name_of(item);
+    bool is_known = false;
+    bool is_plain = false;
+    for (size_t i = 0; i < r->count; i++) {
+        if (bytes_equal(name, bytes_str(r->urls[i].name))) {
+            is_known = true;
+            is_plain |= has_scheme(bytes_str(r->urls[i].url), "http://");
+        }
+    }
+    if (name.size == 0 || item.size == name.size + 1) {
+        return "expected NAME=FILE, without a comma or a blank in the path";
+    }
+    if (!is_known) {
+        return "it names an unknown receiver; define it with --webhook or --alertmanager";
+    }
+    if (find_file(rest, name).size > 0) {
+        return "it names a receiver twice";
+    }
+    if (kind == RECEIVER_TOKEN) {
+        return NULL;
+    }
+    if (find_file(r->files[kind == RECEIVER_CERT ? RECEIVER_KEY : RECEIVER_CERT], name).size == 0) {
+        return "a receiver needs both --notify-cert-file and --notify-key-file";
+    }
+    return is_plain ? "a certificate needs URLs that begin with https://" : NULL;
+}
+
+enum err_code receivers_check_files(const struct receivers *r, struct err *e)
+{
+    static const char *const options[RECEIVER_FILE_COUNT] = {"token", "cert", "key"};
+    for (enum receiver_file kind = 0; kind < RECEIVER_FILE_COUNT; kind++) {
+        const char *list = r->files[kind];
+        for (struct bytes item; receivers_next(&list, &item);) {
+            const char *fault = judge_file(r, kind, item, list);
+            if (fault != NULL) {
+                return err_set(e, ERR_INVALID, "--notify-%s-file: %s", options[kind], fault);
+            }
+        }
+    }
+    return ERR_OK;
+}
+
+char *receivers_find_file(const struct receivers *r, const char *name, enum receiver_file kind)
+{
+    struct bytes path = find_file(r->files[kind], bytes_str(name));
+    return path.size > 0 ? mem_format("%.*s", (int)path.size, (const char *)path.data) : NULL;
 }
 
 uint32_t receivers_select(const struct receivers *r, const char *names, struct bytes *unknown)

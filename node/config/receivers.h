@@ -21,16 +21,24 @@ struct receiver_url {
     uint64_t key;    /* a hash of the name, the kind, and the position among the name's URLs */
 };
 
+/* The files with which a node proves its identity to a receiver. */
+enum receiver_file { RECEIVER_TOKEN, RECEIVER_CERT, RECEIVER_KEY, RECEIVER_FILE_COUNT };
+
 struct receivers {
     size_t count;
     struct receiver_url urls[RECEIVER_URLS_MAX];
     char health[RECEIVER_OPTION_SIZE]; /* the names that get health alerts */
     char ca_file[RECEIVER_OPTION_SIZE];
+    char files[RECEIVER_FILE_COUNT][RECEIVER_OPTION_SIZE]; /* "NAME=FILE,..." */
 };
 
 /* Adds the URLs of an option, "NAME=URL,...". ERR_INVALID. */
 MUST_CHECK enum err_code receivers_add(struct receivers *r, const char *option, bool is_webhook,
                                        struct err *e);
+/* Checks the options that name files, after all URLs were added. ERR_INVALID. */
+MUST_CHECK enum err_code receivers_check_files(const struct receivers *r, struct err *e);
+/* Returns the path of a receiver's file, which the caller frees, or NULL if it has none. */
+char *receivers_find_file(const struct receivers *r, const char *name, enum receiver_file kind);
 /* Returns a bit for each URL of the comma-separated names. *unknown is one of the names without a
  * URL, or empty. */
 uint32_t receivers_select(const struct receivers *r, const char *names, struct bytes *unknown);

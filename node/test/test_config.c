@@ -151,6 +151,9 @@ static const struct sample samples[] = {
     {"webhook", {"a=http://h", "b=http://h", "c=http://h"}, false},
     {"notify-health", {"a", "b", "a,b"}, false},
     {"notify-ca-file", {"a", "b", "c"}, false},
+    {"notify-token-file", {"a=f", "b=f", "c=f"}, false},
+    {"notify-cert-file", {"a=f", "a=g", "a=h"}, false},
+    {"notify-key-file", {"a=f", "a=g", "a=h"}, false},
     {"test-claim-seconds", {"1", "2", "3"}, true},
     {"test-log-keep", {"1", "2", "3"}, true},
     {"test-cluster-version", {"1", "2", "1"}, true},
@@ -182,9 +185,14 @@ static void check_sources(const struct sample *s, unsigned given)
         (void)snprintf(flag, sizeof flag, "--%s=%s", s->name, s->values[2]);
         arg(f, flag);
     }
-    if (strcmp(s->name, "notify-health") == 0) {
-        arg(f, "--webhook=a=http://h");
-        arg(f, "--webhook=b=http://h");
+    if (strncmp(s->name, "notify-", strlen("notify-")) == 0) {
+        arg(f, "--webhook=a=https://h,b=http://h,c=http://h");
+    }
+    if (strcmp(s->name, "notify-cert-file") == 0) {
+        arg(f, "--notify-key-file=a=f");
+    }
+    if (strcmp(s->name, "notify-key-file") == 0) {
+        arg(f, "--notify-cert-file=a=f");
     }
     if (strcmp(s->name, "thanos-database") == 0 || strcmp(s->name, "thanos-labels") == 0) {
         arg(f, "--listen-thanos=h:1");
@@ -207,7 +215,7 @@ static void check_sources(const struct sample *s, unsigned given)
     config_option_format(option, &f->config, &value);
     buf_put_u8(&value, 0);
     const char *wanted = s->values[highest - CONFIG_FILE];
-    if (strstr(wanted, "=http") != NULL) {
+    if (option->kind == OPTION_RECEIVERS && strchr(wanted, '=') != NULL) {
         (void)snprintf(text, sizeof text, "%c=(hidden)", wanted[0]);
         wanted = text;
     }
@@ -684,6 +692,9 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "webhook =                         # default (none)\n"
                "notify-health =                   # default (none)\n"
                "notify-ca-file =                  # default (the system's)\n"
+               "notify-token-file =               # default (none)\n"
+               "notify-cert-file =                # default (none)\n"
+               "notify-key-file =                 # default (none)\n"
                "backup-dirs =                     # default (none)\n"
                "external-dir = tidemark-data/extern # default (extern in data-dir)\n"
                "archive-dir =                     # default (none)\n"
