@@ -104,7 +104,7 @@ spec:
                 matchLabels: *labels
       containers:
         - name: tidemark
-          image: tidemark:0.5.0
+          image: tidemark:0.6.0
           env:
             - name: TIDEMARK_NAME
               valueFrom:

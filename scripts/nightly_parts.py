@@ -11,7 +11,7 @@ SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3420)
 FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 8)
 FUZZ_TARGETS_MAX = 120
 TIMEOUT_FACTOR = 60  # the time limits in the build files are those of a short run
-RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af")
+RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af", "2378c0f53")
 
 RUN = "cluster-tests/run"
 FULL = "TIDEMARK_ROUNDS=full"

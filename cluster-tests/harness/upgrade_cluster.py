@@ -15,6 +15,7 @@ COMMITS = {
     "0.2.0": "660f9ecb2c6f19b469198fa4c8861de5909a246c",
     "0.3.0": "923b1d71b358feea7e2ceff96b4de7faf25b91ba",
     "0.4.0": "647e5b0afcc8c61caa68672ebad3f3bf0f059238",
+    "0.5.0": "2378c0f53c0d9156f708ec7ac13dc9dd3c0e9454",
 }
 DISAGREEMENT = "checkpoints-differ|(part|manifest|object)-damaged"  # events in a log
 EXIT_NO_COMMIT = 3
