@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "cli/client/retry.h"
+#include "cli/client/shared_address.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire_message.h"
@@ -60,6 +61,7 @@ struct trial {
     bool ambiguous;
     struct err response; /* the last failure that a live node gave; ERR_OK: there was none */
     size_t responder;    /* the endpoint that gave 'response' */
+    char leader[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the leader's address in 'response', or empty */
 };
 
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
@@ -275,13 +277,14 @@ static uint64_t attempt_deadline_ms(const struct trial *t, enum cluster_manner m
 }
 
 /* Appends a node's status message to the error, such as how many voters the node reaches. */
-static void explain(struct cluster *c, size_t endpoint, struct err *e)
+static void explain(const struct trial *t, struct err *e)
 {
+    struct cluster *c = t->cluster;
     struct grpc_call_request call = {.path = "/tidemark.v1.Admin/NodeStatus",
                                      .deadline_ms = cluster_now_ms(c) + EXPLAIN_MS};
     struct buf reply = {0};
     ProtobufCMessage *message = NULL;
-    if (grpc_client_call_sync(c->blocking, c->channels[endpoint], &call, &reply, NULL, NULL) ==
+    if (grpc_client_call_sync(c->blocking, c->channels[t->responder], &call, &reply, NULL, NULL) ==
             ERR_OK &&
         cluster_unpack(&tidemark__v1__node_status_response__descriptor, buf_bytes(&reply), &message,
                        NULL) == ERR_OK) {
@@ -291,6 +294,7 @@ static void explain(struct cluster *c, size_t endpoint, struct err *e)
             (void)snprintf(e->text + size, sizeof e->text - size, " (node %s: %s)", n->self->name,
                            n->message);
         }
+        shared_address_explain(n, c->endpoints.addresses[t->responder], t->leader, e);
         protobuf_c_message_free_unpacked(message, NULL);
     }
     buf_deinit(&reply);
@@ -302,7 +306,7 @@ static void give_up(const struct trial *t, struct err *e)
 {
     if (t->response.code != ERR_OK) {
         *e = t->response;
-        explain(t->cluster, t->responder, e);
+        explain(t, e);
     }
     (void)err_wrap(e, "timed out after %" PRIu64 " ms (--timeout)", t->cluster->timeout_ms);
     e->code = ERR_DEADLINE;
@@ -331,6 +335,7 @@ static bool try_again(struct trial *t, size_t endpoint, const struct grpc_outcom
         (void)err_set(&t->response, grpc_status_to_err(outcome->status), "%s: %s",
                       grpc_status_name(outcome->status), outcome->message);
         t->responder = endpoint;
+        (void)snprintf(t->leader, sizeof t->leader, "%s", outcome->leader);
     }
     if (t->unreachable >= c->endpoints.given) {
         (void)err_set(e, ERR_UNAVAILABLE, "no node can be reached: %s%s", outcome->message,

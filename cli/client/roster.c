@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/client/cluster_view.h"
+#include "cli/client/shared_address.h"
 
 static struct roster_node *node_of_id(struct roster *r, uint64_t id)
 {
@@ -50,6 +51,16 @@ static enum err_code find_members(struct roster *r, struct err *e)
     return ERR_OK;
 }
 
+static void note_responder(struct roster *r, const char *address, const Tidemark__V1__Member *self)
+{
+    for (size_t i = 0; self != NULL && i < r->count; i++) {
+        struct roster_node *node = &r->nodes[i];
+        if (node->id != self->id && strcmp(node->address, address) == 0) {
+            (void)snprintf(node->other_name, sizeof node->other_name, "%s", self->name);
+        }
+    }
+}
+
 /* Matches endpoints to members by the node id in each response, trying the user's addresses first.
  * An advertised address such as 127.0.0.1 may reach a different node from this machine. */
 static void find_endpoints(struct roster *r)
@@ -66,6 +77,7 @@ static void find_endpoints(struct roster *r)
         }
         Tidemark__V1__NodeStatusResponse *n = (Tidemark__V1__NodeStatusResponse *)message;
         struct roster_node *node = n->self == NULL ? NULL : node_of_id(r, n->self->id);
+        note_responder(r, endpoints->addresses[i], n->self);
         if (node != NULL && node->endpoint == ENDPOINTS_MAX) {
             node->endpoint = i;
             found++;
@@ -89,6 +101,10 @@ enum err_code roster_check_reach(const struct roster_node *n, struct err *e)
 {
     if (n->endpoint != ENDPOINTS_MAX) {
         return ERR_OK;
+    }
+    if (n->other_name[0] != '\0') {
+        return err_set(e, ERR_UNAVAILABLE, SHARED_ADDRESS_FORMAT, n->other_name, n->name,
+                       n->address);
     }
     return err_set(
         e, ERR_UNAVAILABLE,

@@ -15,6 +15,8 @@ struct roster_node {
     char name[LIMIT_NAME_SIZE_MAX + 1];
     char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the address that the node advertises */
     size_t endpoint; /* the endpoint that reaches the node; ENDPOINTS_MAX: none */
+    char
+        other_name[LIMIT_NAME_SIZE_MAX + 1]; /* another node that responds at 'address', or empty */
     bool is_voter;
     uint64_t applied_index; /* when last asked */
 

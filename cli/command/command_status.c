@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text/utc_text.h"
 #include "cli/client/cluster_view.h"
+#include "cli/client/shared_address.h"
 #include "cli/commands.h"
 #include "csv/time_text.h"
 #include "proto/message_json.h"
@@ -542,6 +543,18 @@ static void note_warnings(struct cli *cli, Tidemark__V1__NodeStatusResponse *con
     }
 }
 
+static void note_shared_addresses(struct cli *cli, Tidemark__V1__NodeStatusResponse *const *nodes,
+                                  size_t count)
+{
+    struct buf text = {0};
+    for (size_t i = 0; i < count; i++) {
+        if (shared_address_describe(nodes, count, i, &text)) {
+            cli_note(cli, "warning: %.*s", (int)text.size, (char *)text.data);
+        }
+    }
+    buf_deinit(&text);
+}
+
 static void print(struct cli *cli, const struct answer *a, bool healthy)
 {
     Tidemark__V1__NodeStatusResponse *const *nodes =
@@ -556,6 +569,7 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
     }
     (void)text_sink_flush(&cli->out);
     note_warnings(cli, nodes, count);
+    note_shared_addresses(cli, nodes, count);
 }
 
 /* Prints only whether the node is healthy. Used for --check without credentials when the node

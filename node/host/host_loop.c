@@ -163,6 +163,11 @@ static void net_hello(void *context, uint64_t offer, const struct peer_hello *he
 static void net_up(void *context, uint64_t id, const struct peer_hello *hello)
 {
     struct host *h = context;
+    if (strcmp(hello->client_address, h->options->config->advertise_client) == 0) {
+        log_warn(h->options->log, "node", "client-address-shared",
+                 "client=%s peer=%s remedy=\"give each node its own --advertise-client\"",
+                 hello->client_address, hello->name);
+    }
     member_peer_up(h->member, hello);
     service_peer_up(h->service, id);
 }
