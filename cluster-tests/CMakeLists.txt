@@ -37,6 +37,8 @@ cluster_c_test(cluster-tests.refuse operations/refuse.c BUSY)
 cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_CODE
     ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
+cluster_python_test(descriptors operations/descriptors.py)
+cluster_python_test(shared_address operations/shared_address.py)
 cluster_python_test(drill operations/drill.py BUSY)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)

@@ -89,6 +89,10 @@ class Cluster:
     def peer_flags(self, i):
         return [f"--peers={','.join(self.peers)}"]
 
+    def launcher(self, i) -> list[str]:
+        """The words before tidemarkd. They must execute it in their own process."""
+        return []
+
     def start(self, i):
         command = [
             os.path.join(self.programs, "tidemarkd"),
@@ -104,7 +108,7 @@ class Cluster:
         if self.count > 1:
             command.extend(self.peer_flags(i))
         with open(self.log(i), "ab") as log:
-            self.processes[i] = subprocess.Popen(command, stdout=log, stderr=log,
+            self.processes[i] = subprocess.Popen(self.launcher(i) + command, stdout=log, stderr=log,
                                                  env=os.environ | self.variables.get(i, {}))
 
     def stop(self, i, number):

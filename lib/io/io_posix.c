@@ -21,6 +21,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "io/io_descriptors.h"
 #include "io/io_direct.h"
 #include "io/io_posix_parts.h"
 
@@ -275,12 +276,32 @@ bool file_set_direct(struct file *f, bool on)
 
 /* --- names --- */
 
+static _Thread_local struct io_descriptor_waiter thread_waiter;
+
+void io_descriptors_set_waiter(struct io_descriptor_waiter waiter)
+{
+    thread_waiter = waiter;
+}
+
+/* Whether to repeat an open that has just failed. Keeps errno. */
+static bool repeats_open(const char *path, unsigned *try_count)
+{
+    int number = errno;
+    bool repeats = number == EINTR;
+    if ((number == EMFILE || number == ENFILE) && thread_waiter.wait != NULL) {
+        repeats = thread_waiter.wait(thread_waiter.context, path, ++*try_count);
+    }
+    errno = number;
+    return repeats;
+}
+
 static int open_retried(const char *path, int flags)
 {
     int fd = -1;
+    unsigned try_count = 0;
     do {
         fd = open(path, flags | O_CLOEXEC, FILE_MODE);
-    } while (fd < 0 && errno == EINTR);
+    } while (fd < 0 && repeats_open(path, &try_count));
     return fd;
 }
 
@@ -382,7 +403,11 @@ static enum err_code posix_list(struct io *io, const char *path, struct io_name 
                                 size_t *count, struct err *e)
 {
     (void)io;
-    DIR *dir = opendir(path);
+    DIR *dir = NULL;
+    unsigned try_count = 0;
+    do {
+        dir = opendir(path);
+    } while (dir == NULL && repeats_open(path, &try_count));
     return dir != NULL ? io_posix_list(dir, path, names, count, e) : fail(e, path, "opendir");
 }
 

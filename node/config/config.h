@@ -81,7 +81,8 @@ struct config {
     bool reset_admin_password;
     bool metrics_without_login;
 
-    uint64_t memory_size; /* the memory budget in bytes; 0: what the process may use */
+    uint64_t memory_size;    /* the memory budget in bytes; 0: what the process may use */
+    uint64_t memory_percent; /* of the machine's memory; it bounds the default of memory_size */
     char alertmanagers[RECEIVER_OPTION_SIZE];
     char webhooks[RECEIVER_OPTION_SIZE];
     struct receivers receivers; /* has the URLs of those two */

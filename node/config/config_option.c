@@ -70,6 +70,9 @@ static const struct config_option options[] = {
     {"memory", OPTION_SIZE, FIELD(memory_size), .min = 64 * LIMIT_MIB,
      .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback_help = "that of the machine or cgroup",
      .help = "the memory budget, which sizes the node's limits and caches", .exact_variable = true},
+    {"memory-percent", OPTION_NUMBER, FIELD(memory_percent), .min = 1, .max = 100,
+     .fallback = "100", .exact_variable = true,
+     .help = "the most that the default of --memory takes of the machine's memory"},
     {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
      .help = "the initial WAL level of a standalone node (byrl commits through the Raft log); the "
              "setting ts.wal.wal_level changes it later"},

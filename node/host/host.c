@@ -14,6 +14,7 @@
 #include "io/secret_file.h"
 #include "node/disk/start_count.h"
 #include "node/host/host_internal.h"
+#include "node/host/host_limits.h"
 #include "proto/cluster_version.h"
 #include "s3/s3_credentials.h"
 
@@ -202,7 +203,8 @@ static enum err_code open_service(struct host *h, struct err *e)
         .message_size_max = c->message_size_max,
         .put_host_metrics = host_metrics_put,
         .host = h,
-        .core_count = uv_available_parallelism(),
+        .core_count = host_limits_core_count(h->options->io),
+        .connections_max = host_limits_connections_max(host_limits_files_max()),
         .http_address = strcmp(c->listen_http, "off") == 0 ? NULL : c->listen_http,
         .http_may_be_taken = !c->listen_http_given,
         .http_hosts = c->own_hosts,
@@ -243,6 +245,19 @@ static void name_log(const struct host *h)
     }
 }
 
+static enum err_code open_lanes(struct host *h, struct err *e)
+{
+    const struct host_lanes_options options = {
+        .loop = &h->loop,
+        .storage = h->storage,
+        .log = h->options->log,
+        .core_count = host_limits_core_count(h->options->io),
+        .finished = host_loop_take_finished,
+        .context = h,
+    };
+    return host_lanes_open(&options, &h->lanes, e);
+}
+
 static enum err_code open_all(struct host *h, struct err *e)
 {
     enum err_code code = open_service(h, e);
@@ -256,7 +271,7 @@ static enum err_code open_all(struct host *h, struct err *e)
         code = fail_to_listen(e, "peers");
     }
     if (code == ERR_OK) {
-        code = host_lanes_open(&h->loop, h->storage, host_loop_take_finished, h, &h->lanes, e);
+        code = open_lanes(h, e);
     }
     if (code != ERR_OK) {
         service_close_server(h->service);

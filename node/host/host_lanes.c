@@ -6,8 +6,10 @@
 #include <uv.h>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/mem.h"
 #include "base/memory_pool.h"
+#include "io/io_descriptors.h"
 #include "node/disk/storage.h"
 #include "tsdb/cold/cold_wait.h"
 
@@ -35,6 +37,7 @@ struct worker {
 
 struct host_lanes {
     struct storage *storage;
+    const struct log *log;
     struct queue queues[LANE_COUNT];
     struct worker *workers;
     size_t worker_count;
@@ -101,11 +104,25 @@ static struct job_queue take(struct queue *q, enum lane lane)
     return taken;
 }
 
+/* A failed open would end the node in most jobs, such as a checkpoint, a compaction or the start of
+ * a log segment. */
+static bool await_descriptor(void *context, const char *path, unsigned try_count)
+{
+    enum { PAUSE_MS = 100, TRIES_MAX = 5 * 60 * 1000 / PAUSE_MS };
+    const struct host_lanes *l = context;
+    if (try_count == 1) {
+        log_warn(l->log, "node", "open-waits", "path=\"%s\" reason=\"too many open files\"", path);
+    }
+    uv_sleep(PAUSE_MS);
+    return try_count < TRIES_MAX;
+}
+
 static void work(void *arg)
 {
     struct worker *w = arg;
     struct host_lanes *l = w->lanes;
     (void)cold_wait_set((struct cold_wait){.is_forbidden = !lane_may_wait_for_store(w->lane)});
+    io_descriptors_set_waiter((struct io_descriptor_waiter){await_descriptor, l});
     for (;;) {
         struct job_queue jobs = take(&l->queues[w->lane], w->lane);
         if (jobs.first == NULL) {
@@ -165,9 +182,8 @@ static void start_worker(struct host_lanes *l, enum lane lane)
     }
 }
 
-static size_t count_pool_threads(void)
+static size_t count_pool_threads(size_t cores)
 {
-    size_t cores = uv_available_parallelism();
     if (cores < POOL_THREADS_MIN) {
         return POOL_THREADS_MIN;
     }
@@ -175,21 +191,21 @@ static size_t count_pool_threads(void)
     return cores < count_max ? cores : count_max;
 }
 
-enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
-                              void (*finished)(void *context), void *context,
-                              struct host_lanes **out, struct err *e)
+enum err_code host_lanes_open(const struct host_lanes_options *options, struct host_lanes **out,
+                              struct err *e)
 {
     struct host_lanes *l = mem_zalloc(sizeof *l);
-    l->storage = storage;
-    l->on_finished = finished;
-    l->context = context;
+    l->storage = options->storage;
+    l->log = options->log;
+    l->on_finished = options->finished;
+    l->context = options->context;
     l->wake.data = l;
-    int rv = uv_async_init(loop, &l->wake, on_wake);
+    int rv = uv_async_init(options->loop, &l->wake, on_wake);
     if (rv != 0) {
         mem_free(l);
         return err_set(e, ERR_IO, "lanes: %s", uv_strerror(rv));
     }
-    rv = uv_idle_init(loop, &l->turn_end);
+    rv = uv_idle_init(options->loop, &l->turn_end);
     CHECK(rv == 0);
     l->turn_end.data = l;
     l->handles_open = 2;
@@ -201,7 +217,7 @@ enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
         rv = uv_cond_init(&l->queues[i].waiting);
         CHECK(rv == 0);
     }
-    size_t pool_count = count_pool_threads();
+    size_t pool_count = count_pool_threads(options->core_count);
     l->workers = mem_array(LANE_COUNT + pool_count + COLD_THREADS, sizeof *l->workers);
     for (size_t i = 0; i < LANE_POOL + pool_count; i++) {
         if (i != LANE_TIER && i != LANE_COLD) {

@@ -3,14 +3,19 @@
  *
  * A lane's thread takes all queued jobs, runs them in order and returns them
  * together. LANE_LOG syncs once before it returns them (group commit). In a
- * very large group a log also syncs on its own; see wal_options.watched. */
+ * very large group a log also syncs on its own; see wal_options.watched.
+ *
+ * A job that finds no free file descriptor waits for one, for five minutes. */
 #ifndef TIDEMARK_NODE_HOST_HOST_LANES_H
 #define TIDEMARK_NODE_HOST_HOST_LANES_H
+
+#include <stddef.h>
 
 #include "base/err.h"
 #include "node/member/lane.h"
 
 struct host_lanes;
+struct log;
 struct storage;
 struct uv_loop_s;
 
@@ -19,9 +24,17 @@ struct lane_load {
     uint64_t busy_us; /* the time of all finished jobs, with their waits for the disk */
 };
 
-/* 'finished' is called on the loop when finished jobs wait in host_lanes_take(). */
-MUST_CHECK enum err_code host_lanes_open(struct uv_loop_s *loop, struct storage *storage,
-                                         void (*finished)(void *context), void *context,
+struct host_lanes_options {
+    struct uv_loop_s *loop;
+    struct storage *storage;
+    const struct log *log; /* may be NULL */
+    size_t core_count;
+    /* Called on the loop when finished jobs wait in host_lanes_take(). */
+    void (*finished)(void *context);
+    void *context;
+};
+
+MUST_CHECK enum err_code host_lanes_open(const struct host_lanes_options *options,
                                          struct host_lanes **out, struct err *e);
 void host_lanes_submit(struct host_lanes *l, struct job *job);
 /* Returns the list of finished jobs, or NULL. The jobs of each lane keep their order. */

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 #include <uv.h>
 
@@ -25,6 +24,7 @@
 #include "node/config/restore_flags.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
+#include "node/host/host_limits.h"
 #include "node/service/alerting.h"
 #include "node/service/process_stats.h"
 #include "promql/promql_api.h"
@@ -48,22 +48,13 @@ static void ignore_signals(void)
     CHECK(rv == 0);
 }
 
-/* Raises the limit on open files. Each part of a checkpoint and each connection needs a
- * descriptor. */
-static void raise_file_limit(void)
-{
-    struct rlimit limit;
-    if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur < limit.rlim_max) {
-        limit.rlim_cur = limit.rlim_max;
-        (void)setrlimit(RLIMIT_NOFILE, &limit); /* on failure, run with the current limit */
-    }
-}
-
 /* Sets the memory budget. Only a limited address space overrules --memory. */
 static void set_budget(struct host_options *o)
 {
     uint64_t found = process_memory_size(o->io);
-    uint64_t size = o->config->memory_size > 0 ? o->config->memory_size : found;
+    uint64_t size = o->config->memory_size > 0
+                        ? o->config->memory_size
+                        : host_limits_memory_size(o->io, o->config->memory_percent);
     if (found > 0 && size > found) {
         log_warn(o->log, "node", "memory-budget-too-large",
                  "bytes=%" PRIu64 " available_bytes=%" PRIu64, size, found);
@@ -78,7 +69,7 @@ static void set_budget(struct host_options *o)
 static enum err_code run_with_threads(const struct host_options *o, int *exit_code, struct err *e)
 {
     enum { BUDGET_PER_THREAD = 256 * LIMIT_MIB };
-    size_t wanted = uv_available_parallelism() - 1;
+    size_t wanted = host_limits_core_count(o->io) - 1;
     size_t fitting = memory_pool_budget() / BUDGET_PER_THREAD;
     work_threads_start(wanted < fitting ? wanted : fitting, uv_hrtime);
     enum err_code code = host_run(o, exit_code, e);
@@ -127,13 +118,13 @@ static const char *read_variable(const char *name)
 
 /* glibc allows eight arenas for each core. Jobs move between threads, so each arena grows to the
  * peak of the largest job and fragments on its own. The operator's setting takes precedence. */
-static void limit_arenas(void)
+static void limit_arenas(struct io *io)
 {
     enum { ARENAS_PER_CORE = 2 };
     const char *tunables = read_variable("GLIBC_TUNABLES");
     if (read_variable("MALLOC_ARENA_MAX") == NULL &&
         (tunables == NULL || strstr(tunables, "glibc.malloc.arena_max") == NULL)) {
-        (void)mallopt(M_ARENA_MAX, ARENAS_PER_CORE * (int)uv_available_parallelism());
+        (void)mallopt(M_ARENA_MAX, ARENAS_PER_CORE * (int)host_limits_core_count(io));
     }
 }
 
@@ -180,9 +171,9 @@ static int run(const struct config *config, struct io *io, const char *notify_so
                                    .notify_socket = notify_socket};
     ignore_signals();
     fatal_signal_install(&log);
-    raise_file_limit();
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);
+    host_limits_raise_files(&log);
     if (config_is_hidden_from_clients(config)) {
         log_warn(&log, "node", "hidden-from-clients",
                  "client=%s reason=\"clients on other machines cannot reach this address; set "
@@ -198,7 +189,7 @@ static int run(const struct config *config, struct io *io, const char *notify_so
         log_warn(&log, "node", "external-dir-temporary", "reason=\"%s\"", e.text);
     }
     set_budget(&options);
-    limit_arenas();
+    limit_arenas(io);
     if (fit_address_space(&options, &e) != ERR_OK ||
         run_with_threads(&options, &exit_code, &e) != ERR_OK) {
         log_error(&log, "node", "start-failed", "reason=\"%s\"", e.text);

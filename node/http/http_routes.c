@@ -134,6 +134,7 @@ enum err_code service_http_open(struct service *s, const struct service_options 
         .io = options->io,
         .address = options->http_address,
         .tls = options->tls,
+        .connections_max = options->connections_max,
         .guard = &s->access.guard,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
     };

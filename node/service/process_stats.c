@@ -92,27 +92,70 @@ struct process_memory process_memory_read(struct io *io)
     return m;
 }
 
-/* Returns the lowest limit of the cgroup at 'path', which ends at a newline, and of its ancestors.
- * In a container, 'path' may be the host's path. Then only the root is found, which is the
+/* A limit that cgroups can have. */
+struct cgroup_limit {
+    const char *line; /* the text before the cgroup's path in /proc/self/cgroup, with the slash */
+    const char *root, *name;
+    /* For a CPU quota, the file that ends with its period. The limit is their quotient. */
+    const char *period_name;
+};
+
+/* Returns the limit of the one cgroup at 'path', or 0 if it has none. */
+static uint64_t read_limit(struct io *io, const struct cgroup_limit *kind, const char *path)
+{
+    struct buf text = {0};
+    char file[IO_PATH_MAX];
+    (void)snprintf(file, sizeof file, "%s%s/%s", kind->root, path, kind->name);
+    /* "max" and "-1" mean no limit. */
+    long long number = strtoll(read_text(io, file, &text), NULL, 10);
+    uint64_t limit = number > 0 ? (uint64_t)number : 0;
+    if (limit > 0 && kind->period_name != NULL) {
+        (void)snprintf(file, sizeof file, "%s%s/%s", kind->root, path, kind->period_name);
+        const char *words = read_text(io, file, &text);
+        const char *last = strrchr(words, ' ');
+        uint64_t period = strtoull(last != NULL ? last : words, NULL, 10);
+        limit = period > 0 ? ((limit - 1) / period) + 1 : 0;
+    }
+    buf_deinit(&text);
+    return limit;
+}
+
+/* Returns the lowest of these limits in the process's cgroups and their ancestors, or UINT64_MAX.
+ * In a container, a cgroup's path may be the host's. Then only the root is found, which is the
  * container's own cgroup. */
-static uint64_t least_limit(struct io *io, const char *root, const char *name, const char *path)
+static uint64_t least_limit(struct io *io, const struct cgroup_limit *kinds, size_t count)
 {
     uint64_t least = UINT64_MAX;
     struct buf text = {0};
-    char at[IO_PATH_MAX];
-    (void)snprintf(at, sizeof at, "%.*s", (int)strcspn(path, "\n"), path);
-    for (char *end = at + strlen(at); end != NULL; end = strrchr(at, '/')) {
-        char file[IO_PATH_MAX];
-        *end = '\0';
-        (void)snprintf(file, sizeof file, "%s%s/%s", root, at, name);
-        /* "max" parses as 0, which means no limit. */
-        uint64_t limit = strtoull(read_text(io, file, &text), NULL, 10);
-        if (limit > 0 && limit < least) {
-            least = limit;
+    const char *groups = read_text(io, "/proc/self/cgroup", &text);
+    for (size_t i = 0; i < count; i++) {
+        const char *line = strstr(groups, kinds[i].line);
+        if (line == NULL) {
+            continue;
+        }
+        const char *path = line + strlen(kinds[i].line) - 1;
+        char at[IO_PATH_MAX];
+        (void)snprintf(at, sizeof at, "%.*s", (int)strcspn(path, "\n"), path);
+        for (char *end = at + strlen(at); end != NULL; end = strrchr(at, '/')) {
+            *end = '\0';
+            uint64_t limit = read_limit(io, &kinds[i], at);
+            least = limit > 0 && limit < least ? limit : least;
         }
     }
     buf_deinit(&text);
     return least;
+}
+
+uint64_t process_cpu_quota(struct io *io)
+{
+    static const struct cgroup_limit kinds[] = {
+        {"0::/", "/sys/fs/cgroup", "cpu.max", "cpu.max"},
+        {":cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
+        {":cpu,cpuacct:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
+        {":cpuacct,cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
+    };
+    uint64_t quota = least_limit(io, kinds, sizeof kinds / sizeof kinds[0]);
+    return quota == UINT64_MAX ? 0 : quota;
 }
 
 uint64_t process_address_space_size(struct io *io)
@@ -142,25 +185,24 @@ static uint64_t usable_size(uint64_t address_space_size)
     return address_space_size > FIXED_SIZE + 2 ? (address_space_size - FIXED_SIZE) / 2 : 1;
 }
 
-uint64_t process_memory_size(struct io *io)
+uint64_t process_machine_memory_size(struct io *io)
 {
-    static const struct {
-        const char *line, *root, *name;
-    } kinds[] = {{"0::/", "/sys/fs/cgroup", "memory.max"},
-                 {"0::/", "/sys/fs/cgroup", "memory.high"},
-                 {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes"}};
     struct buf text = {0};
     uint64_t size = size_named(read_text(io, "/proc/meminfo", &text), "MemTotal:");
-    const char *groups = read_text(io, "/proc/self/cgroup", &text);
-    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
-        const char *p = strstr(groups, kinds[i].line);
-        if (p != NULL) {
-            const char *path = p + strlen(kinds[i].line) - 1;
-            uint64_t limit = least_limit(io, kinds[i].root, kinds[i].name, path);
-            size = limit < size ? limit : size;
-        }
-    }
     buf_deinit(&text);
+    return size;
+}
+
+uint64_t process_memory_size(struct io *io)
+{
+    static const struct cgroup_limit kinds[] = {
+        {"0::/", "/sys/fs/cgroup", "memory.max", NULL},
+        {"0::/", "/sys/fs/cgroup", "memory.high", NULL},
+        {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", NULL},
+    };
+    uint64_t size = process_machine_memory_size(io);
+    uint64_t limit = least_limit(io, kinds, sizeof kinds / sizeof kinds[0]);
+    size = limit < size ? limit : size;
     uint64_t space = process_address_space_size(io);
     return space != 0 && usable_size(space) < size ? usable_size(space) : size;
 }

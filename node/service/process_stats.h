@@ -30,6 +30,10 @@ uint64_t process_address_space_size(struct io *io);
 /* Memory that this process may use: the least of the machine's memory, the limits of its cgroup
  * (v1, or memory.max and memory.high of v2) and what fits into its address space. 0: not known. */
 uint64_t process_memory_size(struct io *io);
+uint64_t process_machine_memory_size(struct io *io);
+/* The lowest CPU quota of the process's cgroup (v1 or v2) and its ancestors, rounded up to whole
+ * cores. 0: there is none. */
+uint64_t process_cpu_quota(struct io *io);
 
 /* These parse the text of /proc/self/stat and /proc/self/limits for process_stats_read(). */
 void process_stats_take_stat(struct process_stats *f, const char *text);

@@ -123,6 +123,7 @@ enum err_code service_open(const struct service_options *options, struct service
         .message_size_max = options->message_size_max,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE),
         .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),
+        .connections_max = options->connections_max,
         .guard = &s->access.guard,
         .take_sql = options->sql_address != NULL ? take_sql : NULL,
         .context = s,

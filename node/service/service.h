@@ -59,6 +59,7 @@ struct service_options {
     const struct receivers *receivers; /* borrowed; may be NULL */
     uint64_t alert_speed;              /* --test-alert-speed; 0: 1 */
     size_t core_count;                 /* CPU cores that the process may use; 0: unknown */
+    size_t connections_max;            /* of each client listener; 0: LIMIT_CONNECTIONS */
 
     const char *thanos_address;  /* NULL: no port for Thanos */
     const char *thanos_database; /* borrowed */

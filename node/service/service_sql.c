@@ -38,10 +38,11 @@ static size_t shrunk_limit(const struct service *s, size_t limit)
 
 /* Returns the limit on SQL connections. Under 'ulimit -v', their thread stacks must leave most of
  * the address space to allocations. */
-static size_t connections_max(const struct service *s)
+static size_t connections_max(const struct service *s, size_t listener_max)
 {
     enum { STACKS_SHARE = 8 };
     size_t count = shrunk_limit(s, SQL_LIMIT_CONNECTIONS);
+    count = listener_max != 0 && listener_max < count ? listener_max : count;
     uint64_t fitting = process_address_space_size(s->io) / STACKS_SHARE / SQL_LIMIT_STACK_SIZE;
     return fitting != 0 && fitting < count ? (size_t)fitting : count;
 }
@@ -58,7 +59,8 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .buckets = options->buckets,
         .backups = options->backups,
         .receivers = options->receivers,
-        .connections_max = connections_max(s),
+        .connections_max = connections_max(s, options->connections_max),
+        .core_count = options->core_count,
         .process_id_base = (uint32_t)(io_entropy_u64(s->io) % INT32_MAX),
         .memory_size_max = options->sql_memory_size != 0 ? options->sql_memory_size
                                                          : shrunk_limit(s, SQL_LIMIT_TOTAL_MEMORY) +

@@ -187,6 +187,7 @@ enum err_code service_thanos_open(struct service *s, const struct service_option
         .message_size_max = options->message_size_max,
         .input_size_max = service_limit(s, LIMIT_REQUESTS_SIZE) / REQUESTS_SHARE,
         .output_size_max = service_limit(s, LIMIT_ANSWERS_SIZE),
+        .connections_max = options->connections_max,
         .guard = &s->access.guard,
     };
     if (thanos_read_labels(options->thanos_labels, &t->labels, e) != ERR_OK ||

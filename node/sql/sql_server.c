@@ -454,7 +454,7 @@ struct sql_server *sql_server_open(const struct sql_server_options *options)
     if (options->is_always_parallel) {
         sql_helper_threads_init_eager(&s->helpers);
     } else {
-        sql_helper_threads_init(&s->helpers, uv_available_parallelism() - 1);
+        sql_helper_threads_init(&s->helpers, options->core_count > 0 ? options->core_count - 1 : 0);
     }
     int rv = pthread_mutex_init(&s->mutex, NULL);
     rv |= pthread_mutex_init(&s->ids.mutex, NULL);

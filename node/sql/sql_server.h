@@ -40,6 +40,7 @@ struct sql_server_options {
     struct write_account *account;     /* borrowed; may be NULL */
     const struct receivers *receivers; /* borrowed; may be NULL */
     size_t connections_max;
+    size_t core_count; /* CPU cores that queries may use; 0: one */
     /* The first process id for connections. A random value keeps the ids of different nodes
      * apart. */
     uint32_t process_id_base;

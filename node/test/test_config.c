@@ -142,6 +142,7 @@ static const struct sample samples[] = {
     {"log-level", {"debug", "warn", "error"}, false},
     {"log-format", {"json", "text", "json"}, false},
     {"memory", {"64MiB", "2GiB", "3GiB"}, false},
+    {"memory-percent", {"1", "25", "50"}, false},
     {"spill-size-max", {"1MiB", "2GiB", "3MiB"}, false},
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-parallel", {"true", "false", "true"}, true},
@@ -672,6 +673,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-http = 127.0.0.1:8080      # default\n"
                "listen-client = 127.0.0.1:7070    # default\n"
                "memory =                          # default (that of the machine or cgroup)\n"
+               "memory-percent = 100              # default\n"
                "wal-level = flush                 # default\n"
                "name = n1                         # default (from advertise-peer)\n"
                "peers = n1:1,n2:1                 # flag --peers\n"

@@ -53,7 +53,12 @@ static void fixture_open(struct fixture *f)
     };
     REQUIRE_OK(storage_open(&options, &f->storage, &f->err));
     REQUIRE_OK(storage_make_log(f->storage, STORAGE_LOCAL, 0, 0, &f->err));
-    REQUIRE_OK(host_lanes_open(&f->loop, f->storage, on_finished, f, &f->lanes, &f->err));
+    struct host_lanes_options lanes = {.loop = &f->loop,
+                                       .storage = f->storage,
+                                       .core_count = 2,
+                                       .finished = on_finished,
+                                       .context = f};
+    REQUIRE_OK(host_lanes_open(&lanes, &f->lanes, &f->err));
 }
 
 static void fixture_close(struct fixture *f)

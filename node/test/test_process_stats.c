@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "io/io_posix.h"
-#include "testkit/fake_disk.h"
+#include "node/test/proc_files.h"
 #include "testkit/test.h"
 
 /* The name of a process may hold anything. */
@@ -56,25 +56,6 @@ TEST(process_stats, this_process_has_some_of_everything)
 
 /* --- memory --- */
 
-static void put_file(struct fake_disk *d, const char *path, const char *text)
-{
-    struct io *io = fake_disk_io(d);
-    char dir[IO_PATH_MAX];
-    for (const char *p = strchr(path + 1, '/'); p != NULL; p = strchr(p + 1, '/')) {
-        (void)snprintf(dir, sizeof dir, "%.*s", (int)(p - path), path);
-        bool exists = false;
-        REQUIRE_OK(io_exists(io, dir, &exists, NULL));
-        if (!exists) {
-            REQUIRE_OK(io_mkdir(io, dir, NULL));
-        }
-    }
-    struct file *file;
-    struct bytes part = bytes_str(text);
-    REQUIRE_OK(io_open(io, path, IO_WRITE | IO_CREATE, &file, NULL));
-    REQUIRE_OK(file_write_at(file, 0, &part, 1, NULL));
-    file_close(file);
-}
-
 TEST(process_stats, memory_is_the_least_that_the_machine_or_a_cgroup_gives)
 {
     static const struct {
@@ -102,10 +83,10 @@ TEST(process_stats, memory_is_the_least_that_the_machine_or_a_cgroup_gives)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct fake_disk *d = fake_disk_create(1);
         EXPECT_UINT(process_memory_size(fake_disk_io(d)), 0);
-        put_file(d, "/proc/meminfo", "MemTotal:        4000 kB\nMemFree:  1 kB\n");
+        proc_files_put(d, "/proc/meminfo", "MemTotal:        4000 kB\nMemFree:  1 kB\n");
         EXPECT_UINT(process_memory_size(fake_disk_io(d)), 4096000);
-        put_file(d, "/proc/self/cgroup", cases[i].cgroup);
-        put_file(d, cases[i].file, cases[i].limit);
+        proc_files_put(d, "/proc/self/cgroup", cases[i].cgroup);
+        proc_files_put(d, cases[i].file, cases[i].limit);
         test_context("case %zu", i);
         EXPECT_UINT(process_memory_size(fake_disk_io(d)), cases[i].size);
         fake_disk_destroy(d);

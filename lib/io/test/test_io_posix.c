@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/mem.h"
+#include "io/io_descriptors.h"
 #include "testkit/test.h"
 
 /* A real directory of its own for each test. */
@@ -563,4 +564,51 @@ TEST(io_posix, the_boot_id_stays_while_the_machine_runs)
     uint64_t id = io_boot_id(io_posix());
     EXPECT(id != 0);
     EXPECT_UINT(io_boot_id(io_posix()), id);
+}
+
+struct shortage {
+    struct rlimit limit; /* as it was before */
+    unsigned wait_count;
+    bool gives_up;
+};
+
+static void begin_shortage(struct shortage *s)
+{
+    s->wait_count = 0;
+    REQUIRE_INT(getrlimit(RLIMIT_NOFILE, &s->limit), 0);
+    REQUIRE_INT(setrlimit(RLIMIT_NOFILE, &(struct rlimit){0, s->limit.rlim_max}), 0);
+}
+
+static bool end_shortage_at_third_try(void *context, const char *path, unsigned try_count)
+{
+    struct shortage *s = context;
+    (void)path;
+    EXPECT_UINT(try_count, ++s->wait_count);
+    if (try_count == 3) {
+        EXPECT_INT(setrlimit(RLIMIT_NOFILE, &s->limit), 0);
+    }
+    return try_count < 3 || !s->gives_up;
+}
+
+TEST(io_posix, every_open_of_a_thread_with_a_waiter_outlasts_a_lack_of_descriptors)
+{
+    struct shortage s = {0};
+    struct file *file = NULL;
+    struct io_name *names = NULL;
+    size_t count = 0;
+    struct err e;
+    io_descriptors_set_waiter((struct io_descriptor_waiter){end_shortage_at_third_try, &s});
+    begin_shortage(&s);
+    EXPECT_OK(io_open(io_posix(), "/dev/null", IO_READ, &file, &e));
+    file_close(file);
+    begin_shortage(&s);
+    EXPECT_OK(io_list(io_posix(), ".", &names, &count, &e));
+    mem_free(names);
+    begin_shortage(&s);
+    EXPECT_OK(io_sync_dir(io_posix(), ".", &e));
+    s.gives_up = true;
+    begin_shortage(&s);
+    EXPECT(io_open(io_posix(), "/dev/null", IO_READ, &file, &e) == ERR_IO);
+    EXPECT_CONTAINS(e.text, "Too many open files");
+    io_descriptors_set_waiter((struct io_descriptor_waiter){0});
 }
