@@ -13,6 +13,10 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     tidemark_add_ctest(cluster.docker.manifests cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manifests.py" "${CMAKE_BINARY_DIR}/bin")
 
+    tidemark_add_ctest(check.checkout check 120 /usr/bin/python3 -B
+        "${CMAKE_CURRENT_SOURCE_DIR}/test/test_checkout.py")
+    set_tests_properties(check.checkout PROPERTIES SKIP_RETURN_CODE 77)
+
     tidemark_add_ctest(cluster.docker.backup_jobs cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_backup_jobs.py" "${CMAKE_BINARY_DIR}/bin")
     set_tests_properties(cluster.docker.backup_jobs PROPERTIES RESOURCE_GROUPS clusters:1)

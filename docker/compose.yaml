@@ -16,6 +16,9 @@ x-environment: &environment
   TIDEMARK_PEERS: n1:7071,n2:7071,n3:7071
   # Below stop_grace_period, so that a stop is never a kill.
   TIDEMARK_DRAIN_LIMIT: 30s
+  # The three nodes share the machine. TIDEMARK_MEMORY in your shell sets a size instead.
+  TIDEMARK_MEMORY_PERCENT: 25
+  TIDEMARK_MEMORY:
   TIDEMARK_LOG_LEVEL: ${TIDEMARK_LOG_LEVEL:-info}
 
 x-node: &node

@@ -77,7 +77,9 @@ spec:
   replicas: 3
   # With OrderedReady the first pod would wait forever for peers that are not started.
   podManagementPolicy: Parallel
-  minReadySeconds: 10
+  # A rolling update would stop a pod while another is down, and ignores the disruption budget.
+  # docs/kubernetes.md replaces each pod only while the cluster is healthy.
+  updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: *labels
   template:

@@ -372,6 +372,19 @@ def check_container(cluster, node):
         raise Failure(f"{node}: not so: {', '.join(wrong)}")
 
 
+def check_memory(cluster, node):
+    """The budgets of the three nodes fit into the machine together."""
+    url = f"127.0.0.1:{cluster.http_ports[node]}/metrics"
+    command = ["curl", "-sf", "--noproxy", "*", f"http://{url}"]
+    if cluster.file != COMPOSE_FILE:
+        password = docker("exec", cluster.container(node), "cat", "/etc/tidemark/secrets/admin-password")
+        command[-1:] = ["--insecure", "--user", f"admin:{password.stdout.strip()}", f"https://{url}"]
+    budget = int(re.search(r"^tidemark_memory_budget_bytes (\d+)", run(command).stdout, re.M)[1])
+    total = int(docker("info", "--format", "{{.MemTotal}}").stdout)
+    if not 0 < budget * len(NODES) < total:
+        raise Failure(f"{node} takes {budget} of the machine's {total} bytes")
+
+
 def check_sql(cluster):
     """KWDB's statements for the WAL, from psql on a follower, reach all nodes."""
     leader = wait("a leader", FAULT_SECONDS, cluster.leader)
@@ -505,6 +518,7 @@ def play(cluster, folder, full):
     say(f"up and healthy after {seconds:.1f} s")
     for node in NODES:
         check_container(cluster, node)
+        check_memory(cluster, node)
     check_sql(cluster)
 
     cluster.client("db", "create", TABLE.split(".")[0])
@@ -571,6 +585,7 @@ def play_secure(cluster, folder):
     wait("the admin's login inside a container", UP_SECONDS,
          lambda: inside("tidemark", "status", "--check", check=False).returncode == 0)
     inside(*cluster.inspect("n1")["Config"]["Healthcheck"]["Test"][1:])
+    check_memory(cluster, "n1")
     files = inside("ls", "/etc/tidemark/secrets").stdout.split()
     if files != ["admin-password", "ca.crt", "node.crt", "node.key"]:
         raise Failure(f"a node sees the files {files}")

@@ -11,6 +11,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import ssl
 import subprocess
 import sys
@@ -187,6 +188,38 @@ class Kubernetes(unittest.TestCase):
         drain = int(options_of("tidemark-0")["drain-limit"].removesuffix("s"))
         self.assertLess(int(seconds) + drain,
                         STATEFUL_SET["spec"]["template"]["spec"]["terminationGracePeriodSeconds"])
+
+    def test_the_update_of_the_manual_stops_no_pod_while_another_is_down(self):
+        self.assertEqual(STATEFUL_SET["spec"]["updateStrategy"]["type"], "OnDelete")
+        page = (DOCKER.parent / "docs/kubernetes.md").read_text()
+        commands = re.search(r"```sh\n(kubectl set image.*?)```", page, re.DOTALL)[1]
+        c = Cluster(PROGRAMS, self.enterContext(tempfile.TemporaryDirectory()))
+        self.addCleanup(c.end)
+        c.start_all()
+        c.stop(0, signal.SIGKILL)
+        # This test stands in for kubectl. A pod that is down starts after a check has failed.
+        kubectl = 'kubectl() { echo "$@"; read -r code; return "$code"; }; sleep() { :; }'
+        shell = self.enterContext(subprocess.Popen(
+            ["sh", "-c", f"{kubectl}\n{commands}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
+            text=True))
+        self.addCleanup(shell.kill)
+        deleted = []
+        for _, line in zip(range(10000), shell.stdout):
+            verb, *words = line.split()
+            code = 0
+            if verb == "delete":
+                self.assertNotIn(None, c.processes)
+                deleted.append(int(words[1][-1]))
+                c.stop(deleted[-1], signal.SIGTERM)
+            elif verb == "exec":
+                code = subprocess.run([PROGRAMS / words[2], *words[3:], "--endpoints",
+                                       c.clients[int(words[0][-1])]], capture_output=True,
+                                      timeout=100, check=False).returncode
+            if code != 0 and None in c.processes:
+                c.start(c.processes.index(None))
+            print(code, file=shell.stdin, flush=True)
+        self.assertEqual(sorted(deleted), [0, 1, 2])
+        self.assertNotIn(None, c.processes)
 
     def test_the_image_has_the_version_of_the_programs(self):
         version = run(PROGRAMS / "tidemarkd", "--version").split()[1]
