@@ -57,3 +57,6 @@ tidemark_program(NAME metrics_requests DEPS tsdb proto base LIBS m SOURCES metri
 
 tidemark_add_ctest(unit.bench.baseline unit 120
     /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/test/test_baseline.py")
+
+tidemark_add_ctest(check.bench_faults check 300
+    /usr/bin/python3 "${CMAKE_CURRENT_SOURCE_DIR}/test/test_sick.py")

@@ -93,9 +93,14 @@ class Etcd:
         self.advertised = self.peers  # or the addresses of a proxy
         self.processes = [None] * count
 
+    def launcher(self, i) -> list[str]:
+        """The words before etcd. They must execute it in their own process."""
+        return []
+
     def start(self, i, state="new"):
         cluster = ",".join(f"e{k + 1}=http://{p}" for k, p in enumerate(self.advertised))
         command = [
+            *self.launcher(i),
             newest_program("etcd") or "etcd",
             f"--name=e{i + 1}",
             f"--data-dir={os.path.join(self.folder, f'e{i + 1}')}",

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A proxy on loopback that delays and limits TCP connections, and a cluster that uses it.
+"""A proxy on loopback that delays, limits and cuts TCP connections, and a cluster that uses it.
 
     with DistantCluster(programs) as cluster:
         cluster.links.shape(round_trip_ms=30, bytes_per_second=10_000_000)
@@ -10,6 +10,8 @@ to each direction of each connection.
 
 import collections
 import contextlib
+import json
+import pathlib
 import select
 import socket
 import subprocess
@@ -37,6 +39,7 @@ class Direction:
         self.size = 0
         self.busy_until = 0.0
         self.has_ended = False
+        self.is_cut = False  # nothing is read, so the sender notices only silence
 
     def receive(self, delay: float, rate: float) -> None:
         try:
@@ -80,26 +83,54 @@ def accept(listener: socket.socket, port: int) -> dict[socket.socket, Direction]
     return {near: Direction(near, far), far: Direction(far, near)}
 
 
+def has_dialed(pid: int, near: socket.socket) -> bool:
+    """Whether that process has the other end of an accepted connection."""
+    ends = [f"0100007F:{port:04X}" for _, port in (near.getpeername(), near.getsockname())]
+    rows = map(str.split, pathlib.Path("/proc/net/tcp").read_text().splitlines())
+    names = {f"socket:[{row[9]}]" for row in rows if row[1:3] == ends}
+    for descriptor in pathlib.Path(f"/proc/{pid}/fd").iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            if str(descriptor.readlink()) in names:
+                return True
+    return False
+
+
+def apply_cuts(ways: dict[socket.socket, Direction], targets: dict[int, int],
+               cuts: list[list[int]]) -> None:
+    """'targets' maps the proxy's ports to theirs. A cut is a process id and a target's port."""
+    for near, way in ways.items():
+        if (target := targets.get(near.getsockname()[1])) is not None:
+            is_cut = False
+            with contextlib.suppress(OSError):  # the connection or the process has ended
+                is_cut = any(port == target and has_dialed(pid, near) for pid, port in cuts)
+            way.is_cut = ways[way.target].is_cut = is_cut
+
+
 def serve(ports: list[int]) -> None:
-    """Prints its own ports, and takes a delay and a rate from each line until the input ends."""
+    """Prints its own ports, and takes settings in JSON from each line until the input ends."""
     listeners = {socket.create_server((HOST, 0)): port for port in ports}
-    print(*(listener.getsockname()[1] for listener in listeners), flush=True)
+    targets = {listener.getsockname()[1]: port for listener, port in listeners.items()}
+    print(*targets, flush=True)
     ways: dict[socket.socket, Direction] = {}
-    delay = rate = 0.0
+    settings: dict[str, Any] = {"delay": 0.0, "rate": 0.0, "cuts": []}
     while True:
         now = time.monotonic()
         waits = {way.target: way.packets[0][0] - now for way in ways.values() if way.packets}
-        sources = [s for s, way in ways.items() if not way.has_ended and way.size < HELD_SIZE_MAX]
+        sources = [s for s, way in ways.items()
+                   if not way.has_ended and not way.is_cut and way.size < HELD_SIZE_MAX]
         readable, _, _ = select.select(
             [sys.stdin, *listeners, *sources], [s for s, wait in waits.items() if wait <= 0], [],
             min((wait for wait in waits.values() if wait > 0), default=None))
         for source in readable:
             if source in ways:
-                ways[source].receive(delay, rate)
+                ways[source].receive(settings["delay"], settings["rate"])
             elif source in listeners:
-                ways |= accept(source, listeners[source])
+                accepted = accept(source, listeners[source])
+                apply_cuts(accepted, targets, settings["cuts"])
+                ways |= accepted
             elif line := sys.stdin.readline():
-                delay, rate = map(float, line.split())
+                settings |= json.loads(line)
+                apply_cuts(ways, targets, settings["cuts"])
                 print(flush=True)
             else:
                 return
@@ -123,9 +154,19 @@ class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
             raise Failure("the proxy has ended")
         return str(line)
 
-    def shape(self, round_trip_ms: float, bytes_per_second: float = 0) -> None:
-        print(round_trip_ms / 2000, bytes_per_second, file=self.process.stdin, flush=True)
+    def configure(self, **settings: object) -> None:
+        print(json.dumps(settings), file=self.process.stdin, flush=True)
         self.read_line()
+
+    def shape(self, round_trip_ms: float, bytes_per_second: float = 0) -> None:
+        self.configure(delay=round_trip_ms / 2000, rate=bytes_per_second)
+
+    def cut(self, links: Sequence[tuple[int, str]]) -> None:
+        """Silences the connections that each process id dials to its target, and no others."""
+        self.configure(cuts=[(pid, int(target.rpartition(":")[2])) for pid, target in links])
+
+    def peer_flags(self, i: int) -> list[str]:
+        return [f"--peers={','.join(self.addresses)}", f"--advertise-peer={self.addresses[i]}"]
 
     def __exit__(self, *_: object) -> None:
         self.process.communicate(timeout=WAIT_SECONDS)
@@ -139,8 +180,7 @@ class DistantCluster(SqlCluster):
         self.links = SlowLinks(self.peers)
 
     def peer_flags(self, i: int) -> list[str]:
-        return [f"--peers={','.join(self.links.addresses)}",
-                f"--advertise-peer={self.links.addresses[i]}"]
+        return self.links.peer_flags(i)
 
     def __enter__(self) -> "DistantCluster":
         super().__enter__()
