@@ -59,6 +59,7 @@ static void put_rules(const struct alerting *a, struct bytes database, struct bu
         if (bytes_equal(database, bytes_str(s->rule->database))) {
             const struct scheduled_job *job =
                 scheduler_find(&a->rules.scheduler, rule_group_key(s->rule));
+            const char *remark = s->remark != NULL ? s->remark : "";
             put_row(out,
                     (struct report_row){.id = s->rule->id,
                                         .time_ms = s->run_ms,
@@ -66,7 +67,7 @@ static void put_rules(const struct alerting *a, struct bytes database, struct bu
                                         .count = s->alerts.count,
                                         .missed = job->missed_count,
                                         .state = bytes_str(describe_rule(a, s)),
-                                        .remark = bytes_str(s->error != NULL ? s->error : "")});
+                                        .remark = bytes_str(s->error != NULL ? s->error : remark)});
         }
     }
 }

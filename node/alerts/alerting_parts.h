@@ -24,7 +24,8 @@ struct rule_state {
     int64_t held_until_ms; /* monotonic; after an outage, its alerts stand still until then */
     int64_t run_ms;        /* 0: it has not run on this leader */
     uint64_t duration_us;
-    char *error; /* of the last run; may be NULL */
+    char *error;  /* of the last run; may be NULL */
+    char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
 
     /* Of a continuous query: */
     int64_t due_ms; /* when to look at its stored progress again */

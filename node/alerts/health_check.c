@@ -135,16 +135,15 @@ static void add_alert(const struct health_check *check, const struct health_inpu
     read_labels(s.series, &labels);
     labels_set(&labels, LABEL_ALERT_NAME, bytes_str(check->name));
     labels_set(&labels, bytes_str("severity"), bytes_str(check->severity));
-    struct template_data data = {.labels = buf_bytes(&labels), .value = s.value};
-    alert_template_expand(bytes_str(check->summary), &data, &summary);
+    alert_template_expand(check->summary, buf_bytes(&labels), s.value, &summary);
     labels_set(&annotations, bytes_str("summary"), buf_bytes(&summary));
     labels_set(&annotations, bytes_str("description"), bytes_str(check->description));
     bool is_new = true;
     for (size_t i = 0; i < out->count; i++) {
-        is_new &= !bytes_equal(out->items[i].labels, data.labels);
+        is_new &= !bytes_equal(out->items[i].labels, buf_bytes(&labels));
     }
     if (is_new) {
-        sightings_add(out, (struct sighting){data.labels, buf_bytes(&annotations), s.value});
+        sightings_add(out, (struct sighting){buf_bytes(&labels), buf_bytes(&annotations), s.value});
     }
     buf_deinit(&labels);
     buf_deinit(&annotations);

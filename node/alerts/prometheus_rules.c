@@ -69,7 +69,7 @@ static const char *put_alerts(struct listing *l, const struct rule *rule)
 static void put_rule(struct listing *l, const struct rule *r, const struct report_row *run)
 {
     struct json_writer *j = &l->json;
-    const char *health = run->remark.size > 0 ? "err" : "ok";
+    const char *health = bytes_equal(run->state, bytes_str("failing")) ? "err" : "ok";
     json_begin_object(j);
     json_put_str(j, "type", r->records ? "recording" : "alerting");
     json_put_str(j, "name", r->name);

@@ -279,6 +279,12 @@ static void conclude(struct run *run, struct rule_state *s)
     if (unknown.size > 0) {
         fail(run, "the options of the leader lack a receiver of NOTIFY ", s->rule->receivers);
     }
+    const struct alert_template_fault *fault = &run->query.template_fault;
+    if (fault->is_of_label) {
+        fail(run, "", fault->text);
+    }
+    mem_free(s->remark);
+    s->remark = fault->text[0] != '\0' ? mem_strdup(fault->text) : NULL;
     s->run_ms = run->time_ms;
     s->duration_us = io_monotonic_us(a->service->io) - run->start_us;
     a->rules.run_count++;

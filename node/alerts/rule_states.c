@@ -134,6 +134,7 @@ static void free_states(struct rule_states *s)
         mem_free((void *)s->states[i].alerts.items);
         mem_free((void *)s->states[i].failure.items);
         mem_free(s->states[i].error);
+        mem_free(s->states[i].remark);
         sightings_deinit(&s->states[i].recorded);
     }
     mem_free(s->states);

@@ -8,6 +8,7 @@
 #include "node/alerts/alerting_parts.h"
 #include "node/alerts/notification.h"
 #include "node/ingest/ingest.h"
+#include "node/rules/alert_template.h"
 #include "node/rules/rule_statements.h"
 #include "node/rules/rule_syntax.h"
 #include "sql/access/sql_rights.h"
@@ -61,7 +62,10 @@ static void add_rule(struct sql_execution *x, const struct rule *r, struct repor
 {
     char every[DURATION_TEXT_SIZE];
     struct buf definition = {0};
+    struct buf error = {0};
     rule_print(r, &definition);
+    buf_put_bytes(&error, report.remark);
+    alert_templates_describe(x->context, r, &error);
     const struct sql_datum row[] = {
         text_of(x, bytes_str(r->name)),
         text_of(x, report.state),
@@ -70,12 +74,13 @@ static void add_rule(struct sql_execution *x, const struct rule *r, struct repor
         time_of(x, report.time_ms),
         {{.real = report.value}, report.time_ms == 0},
         count_of(report.missed),
-        text_of(x, report.remark),
+        text_of(x, buf_bytes(&error)),
         text_of(x, bytes_str(r->file)),
         text_of(x, bytes_str(r->file[0] != '\0' ? r->group : "")),
         text_of(x, buf_bytes(&definition))};
     sql_execution_add_row(x, row);
     buf_deinit(&definition);
+    buf_deinit(&error);
 }
 
 static void run_rules(struct sql_execution *x)

@@ -1,279 +1,236 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Expands a template in one pass, with a stack of the open blocks. */
+/* Parses a rule's templates once, and expands them for each of its alerts. */
 #include "node/rules/alert_template.h"
 
-#include "base/text/ascii.h"
-#include "base/text/json_reader.h"
-#include "node/rules/sightings.h"
+#include <stdio.h>
 
-enum { DEPTH_MAX = 16, ARGUMENTS_MAX = 8 };
+#include "sql/core/sql_strings.h"
+#include "sql/functions/text/sql_chars.h"
 
-struct block {
-    bool is_shown;
-    bool is_text; /* the block is unsupported, so its "else" and "end" stay as text too */
-    bool has_dot;
-    struct template_value dot;
+enum {
+    NAME_SHOWN_SIZE_MAX = 60,
+    SIZE_PREFIX_SIZE = 3,
+    /* Half of the shortest time limit of a run, so that slow annotations stop no alert. */
+    ANNOTATIONS_MS_MAX = 5000,
 };
 
-struct expansion {
-    struct template_data *data;
-    struct buf *out;
-    struct buf scratch;
-    struct buf kept; /* the texts that actions have computed; its memory never moves */
-    struct block blocks[DEPTH_MAX];
-    size_t depth;
+/* A label or an annotation. */
+struct pair {
+    bool is_label;
+    struct bytes name, source;
+    const struct template_tree *tree;
+    struct template_data data; /* keeps the faults of all its expansions */
 };
 
-static bool is(struct bytes word, const char *text)
+struct alert_templates {
+    struct template_batch batch;
+    struct sql_list labels, annotations; /* struct pair */
+    struct alert_template_fault *fault;
+};
+
+static struct sql_list parse_pairs(struct sql_arena *a, struct bytes packed, bool is_label)
 {
-    return bytes_equal(word, bytes_str(text));
+    struct sql_list pairs = {0};
+    for (struct metric_label l; promql_labels_next(&packed, &l);) {
+        struct pair *p = sql_take(a, sizeof *p);
+        *p = (struct pair){is_label, l.name, l.value, .tree = template_parse(a, l.value)};
+        sql_list_add(a, &pairs, p);
+    }
+    return pairs;
 }
 
-static struct bytes take(struct bytes *rest, size_t size)
+struct alert_templates *alert_templates_parse(struct sql_arena *a, const struct rule *r,
+                                              int64_t time_ms, struct alert_template_fault *fault)
 {
-    struct bytes head = bytes_of(rest->data, size);
-    *rest = bytes_of(rest->data + size, rest->size - size);
-    return head;
+    struct alert_templates *t = sql_take(a, sizeof *t);
+    *t = (struct alert_templates){.batch = {.arena = a, .time_ms = time_ms},
+                                  .labels = parse_pairs(a, r->labels, true),
+                                  .annotations = parse_pairs(a, r->annotations, false),
+                                  .fault = fault};
+    return t;
 }
 
-static void skip_blanks(struct bytes *rest)
+static const char *describe(const struct alert_templates *t, const struct pair *p, const char *text)
 {
-    while (rest->size > 0 && ascii_is_space(rest->data[0])) {
-        (void)take(rest, 1);
-    }
+    struct bytes name = template_cut(p->name, NAME_SHOWN_SIZE_MAX);
+    return sql_printf(t->batch.arena, "%s \"%.*s\": %s", p->is_label ? "label" : "annotation",
+                      (int)name.size, (const char *)name.data, text);
 }
 
-/* Returns the size of the string at the start of a text, or 1 if there is none. */
-static size_t step_size(struct bytes text)
+static void report(struct alert_templates *t, const struct pair *p, const char *text)
 {
-    uint8_t quote = text.data[0];
-    for (size_t i = 1; (quote == '"' || quote == '`') && i < text.size; i++) {
-        if (text.data[i] == quote) {
-            return i + 1;
-        }
-        i += quote == '"' && text.data[i] == '\\' ? 1 : 0;
-    }
-    return quote == '"' || quote == '`' ? text.size : 1;
-}
-
-/* Returns an empty word at a "|" and at the end. */
-static struct bytes take_word(struct bytes *rest)
-{
-    skip_blanks(rest);
-    struct bytes start = *rest;
-    while (rest->size > 0 && rest->data[0] != '|' && !ascii_is_space(rest->data[0])) {
-        (void)take(rest, step_size(*rest));
-    }
-    return bytes_of(start.data, start.size - rest->size);
-}
-
-/* --- pipelines --- */
-
-static bool keep_scratch(struct expansion *x, struct template_value *out)
-{
-    if (x->kept.capacity == 0) {
-        buf_reserve(&x->kept, TEMPLATE_OUTPUT_SIZE_MAX);
-    }
-    if (x->scratch.size > x->kept.capacity - x->kept.size) {
-        return false;
-    }
-    *out = (struct template_value){.text = bytes_of(x->kept.data + x->kept.size, x->scratch.size)};
-    buf_put_bytes(&x->kept, buf_bytes(&x->scratch));
-    return true;
-}
-
-static bool is_identifier(struct bytes word)
-{
-    for (size_t i = 0; i < word.size; i++) {
-        if (!ascii_is_alnum(word.data[i]) && word.data[i] != '_' && word.data[i] < 0x80) {
-            return false;
-        }
-    }
-    return word.size > 0;
-}
-
-static bool read_literal(struct expansion *x, struct bytes word, struct template_value *out)
-{
-    size_t offset = 0;
-    if (word.size >= 2 && word.data[0] == '`' && word.data[word.size - 1] == '`') {
-        out->text = bytes_of(word.data + 1, word.size - 2);
-        return true;
-    }
-    if (word.data[0] == '"') {
-        buf_reset(&x->scratch);
-        return json_reader_check(word, &offset) == JSON_FINE &&
-               json_reader_unquote(word, &x->scratch) == JSON_FINE && keep_scratch(x, out);
-    }
-    out->kind = TEMPLATE_NUMBER;
-    return promql_read_number(word, &out->number);
-}
-
-static bool read_operand(struct expansion *x, struct bytes word, struct template_value *out)
-{
-    const struct block *b = &x->blocks[x->depth];
-    bool is_at_root = !b->has_dot && !b->is_text;
-    *out = (struct template_value){.text = bytes_str("")};
-    if (is(word, ".")) {
-        *out = b->dot;
-        return b->has_dot;
-    }
-    if (is(word, "$value") || (is_at_root && is(word, ".Value"))) {
-        *out = (struct template_value){.kind = TEMPLATE_NUMBER, .number = x->data->value};
-        return true;
-    }
-    if (bytes_take_prefix(&word, "$externalLabels.")) {
-        return is_identifier(word);
-    }
-    if (!bytes_take_prefix(&word, "$labels") &&
-        !(is_at_root && bytes_take_prefix(&word, ".Labels"))) {
-        return read_literal(x, word, out);
-    }
-    if (!bytes_take_prefix(&word, ".")) {
-        *out = (struct template_value){.kind = TEMPLATE_LABELS, .text = x->data->labels};
-        return word.size == 0;
-    }
-    out->text = promql_labels_get(x->data->labels, word);
-    x->data->missing = out->text.size == 0 ? word : x->data->missing;
-    return is_identifier(word);
-}
-
-/* With 'is_piped', *value is the last argument. */
-static bool run_command(struct expansion *x, struct bytes *rest, bool is_piped,
-                        struct template_value *value)
-{
-    struct template_value args[ARGUMENTS_MAX + 1];
-    size_t count = 0;
-    struct bytes name = take_word(rest);
-    for (struct bytes word = take_word(rest); word.size > 0; word = take_word(rest)) {
-        if (count == ARGUMENTS_MAX || !read_operand(x, word, &args[count])) {
-            return false;
-        }
-        count++;
-    }
-    if (is_piped) {
-        args[count++] = *value;
-    }
-    if (count == 0) {
-        return name.size > 0 && read_operand(x, name, value);
-    }
-    buf_reset(&x->scratch);
-    return template_function_call(name, args, count, &x->scratch) && keep_scratch(x, value);
-}
-
-static bool run_pipeline(struct expansion *x, struct bytes rest, struct template_value *value)
-{
-    bool ok = run_command(x, &rest, false, value);
-    while (ok && bytes_take_prefix(&rest, "|")) {
-        ok = run_command(x, &rest, true, value);
-    }
-    return ok;
-}
-
-/* --- actions. These return false for one that is unsupported. --- */
-
-static bool open_block(struct expansion *x, struct bytes word, struct bytes rest)
-{
-    if (x->depth + 1 == DEPTH_MAX) {
-        return false;
-    }
-    struct block b = x->blocks[x->depth];
-    struct template_value v = {0};
-    b.is_text = (!is(word, "if") && !is(word, "with")) || !run_pipeline(x, rest, &v);
-    b.is_shown &= b.is_text || (v.kind == TEMPLATE_NUMBER ? v.number != 0 : v.text.size > 0);
-    if (!is(word, "if")) {
-        b.has_dot = !b.is_text;
-        b.dot = v;
-    }
-    x->blocks[++x->depth] = b;
-    return !b.is_text;
-}
-
-static bool run_action(struct expansion *x, struct bytes action)
-{
-    struct block *b = &x->blocks[x->depth];
-    struct bytes rest = action;
-    struct bytes word = take_word(&rest);
-    if (is(word, "if") || is(word, "with") || is(word, "range") || is(word, "define")) {
-        return open_block(x, word, rest);
-    }
-    if (x->depth > 0 && is(word, "end")) {
-        x->depth--;
-        return !b->is_text;
-    }
-    if (x->depth > 0 && is(word, "else") && !b->is_text) {
-        bool was_shown = b->is_shown;
-        *b = x->blocks[x->depth - 1];
-        b->is_shown &= !was_shown;
-        b->is_text = take_word(&rest).size > 0;
-        return !b->is_text;
-    }
-    struct template_value v = {0};
-    bool ok = bytes_take_prefix(&word, "/*") || run_pipeline(x, action, &v);
-    if (ok && b->is_shown) {
-        template_value_print(v, x->out);
-    }
-    return ok;
-}
-
-static void put_text(struct expansion *x, struct bytes text)
-{
-    if (x->blocks[x->depth].is_shown) {
-        buf_put_bytes(x->out, text);
+    struct alert_template_fault *f = t->fault;
+    _Static_assert(TEMPLATE_FAULT_SIZE_MAX + NAME_SHOWN_SIZE_MAX + 20 < sizeof f->text, "it fits");
+    if (f->text[0] == '\0' || (p->is_label && !f->is_of_label)) {
+        f->is_of_label = p->is_label;
+        (void)snprintf(f->text, sizeof f->text, "%s", describe(t, p, text));
     }
 }
 
-/* Consumes the text before the first double 'brace'. */
-static struct bytes take_until(struct bytes *rest, uint8_t brace)
+static void expand(struct alert_templates *t, struct pair *p, struct sighting row, struct buf *out)
 {
-    struct bytes start = *rest;
-    while (rest->size > 0 && (rest->size < 2 || rest->data[0] != brace || rest->data[1] != brace)) {
-        (void)take(rest, brace == '}' ? step_size(*rest) : 1);
-    }
-    return bytes_of(start.data, start.size - rest->size);
-}
-
-/* Expands a stretch of text, and the action after it. */
-static void expand_next(struct expansion *x, struct bytes *rest)
-{
-    struct bytes text = take_until(rest, '{');
-    struct bytes whole = *rest;
-    bool trims = bytes_take_prefix(rest, "{{- ");
-    while (trims && text.size > 0 && ascii_is_space(text.data[text.size - 1])) {
-        text.size--;
-    }
-    put_text(x, text);
-    if (!trims && !bytes_take_prefix(rest, "{{")) {
-        return;
-    }
-    struct bytes action = take_until(rest, '}');
-    trims = action.size >= 2 && memcmp(action.data + action.size - 2, " -", 2) == 0;
-    action.size -= trims ? 2 : 0;
-    if (!bytes_take_prefix(rest, "}}") || !run_action(x, action)) {
-        whole.size -= rest->size;
-        x->data->unsupported = x->data->unsupported.size == 0 ? whole : x->data->unsupported;
-        put_text(x, whole);
-    } else if (trims) {
-        skip_blanks(rest);
+    p->data.labels = row.labels;
+    p->data.value = row.value;
+    t->batch.ms_max = p->is_label && !t->batch.is_trial ? 0 : ANNOTATIONS_MS_MAX;
+    template_expand(&t->batch, p->tree, &p->data, out);
+    if (p->data.faults.count > 0) {
+        const struct template_fault *first = p->data.faults.items[0];
+        report(t, p, first->text);
     }
 }
 
-void alert_template_expand(struct bytes text, struct template_data *data, struct buf *out)
-{
-    struct expansion x = {.data = data, .out = out, .blocks = {{.is_shown = true}}};
-    buf_reset(out);
-    while (text.size > 0 && out->size <= TEMPLATE_OUTPUT_SIZE_MAX) {
-        expand_next(&x, &text);
-    }
-    buf_deinit(&x.scratch);
-    buf_deinit(&x.kept);
-}
-
-void alert_template_expand_all(struct bytes pairs, struct template_data *data, struct buf *labels)
+void alert_templates_set_labels(struct alert_templates *t, struct sighting row, struct buf *labels)
 {
     struct buf text = {0};
-    for (struct metric_label l; promql_labels_next(&pairs, &l);) {
-        alert_template_expand(l.value, data, &text);
-        labels_set(labels, l.name, buf_bytes(&text));
+    for (uint32_t i = 0; i < t->labels.count; i++) {
+        struct pair *p = t->labels.items[i];
+        expand(t, p, row, &text);
+        if (p->data.starved != NULL) {
+            promql_fail(t->batch.arena->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "%s",
+                        describe(t, p, p->data.starved->text));
+        }
+        labels_set(labels, p->name, buf_bytes(&text));
     }
     buf_deinit(&text);
+}
+
+/* Short annotations stay whole, and the long ones get equal shares of the rest. */
+static size_t find_share(struct bytes annotations, size_t room)
+{
+    size_t low = 0;
+    for (size_t high = room; low < high;) {
+        size_t share = high - ((high - low) / 2);
+        size_t size = 0;
+        struct bytes rest = annotations;
+        for (struct metric_label l; promql_labels_next(&rest, &l);) {
+            size += l.name.size + (l.value.size < share ? l.value.size : share) +
+                    ((size_t)2 * SIZE_PREFIX_SIZE);
+        }
+        low = size <= room ? share : low;
+        high = size <= room ? high : share - 1;
+    }
+    return low;
+}
+
+static void shorten(struct alert_templates *t, size_t room, struct buf *annotations)
+{
+    struct buf text = {0};
+    size_t share = find_share(buf_bytes(annotations), room);
+    for (uint32_t i = 0; i < t->annotations.count; i++) {
+        const struct pair *p = t->annotations.items[i];
+        struct bytes whole = promql_labels_get(buf_bytes(annotations), p->name);
+        if (whole.size > share) {
+            report(t, p, "it is cut short, because an alert can have at most 16 KiB");
+            buf_reset(&text);
+            buf_put_bytes(&text, template_cut(whole, share));
+            labels_set(annotations, p->name, buf_bytes(&text));
+        }
+    }
+    buf_deinit(&text);
+}
+
+void alert_templates_annotate(struct alert_templates *t, struct sighting row, size_t used_size,
+                              struct buf *out)
+{
+    struct buf text = {0};
+    for (uint32_t i = 0; i < t->annotations.count && used_size <= TEMPLATE_OUTPUT_SIZE_MAX; i++) {
+        struct pair *p = t->annotations.items[i];
+        expand(t, p, row, &text);
+        labels_set(out, p->name, buf_bytes(&text));
+    }
+    buf_deinit(&text);
+    if (out->size > 0 && used_size + out->size > TEMPLATE_OUTPUT_SIZE_MAX) {
+        shorten(t, TEMPLATE_OUTPUT_SIZE_MAX - used_size, out);
+        CHECK(used_size + out->size <= TEMPLATE_OUTPUT_SIZE_MAX);
+    }
+}
+
+/* --- without a run --- */
+
+struct trial {
+    struct sql_arena *results;
+    const struct rule *rule;
+    struct bytes example;
+    struct sql_context context;
+    struct sql_arena arena;
+    struct alert_template_review review;
+};
+
+static void try_pair(struct trial *k, struct alert_templates *t, struct pair *p)
+{
+    struct buf texts[2] = {{0}, {0}};
+    expand(t, p, (struct sighting){.labels = k->example, .value = 1}, &texts[0]);
+    if (p->is_label) {
+        expand(t, p, (struct sighting){.labels = k->example, .value = 2}, &texts[1]);
+        k->review.has_value_in_label |= !bytes_equal(buf_bytes(&texts[0]), buf_bytes(&texts[1]));
+    }
+    buf_deinit(&texts[0]);
+    buf_deinit(&texts[1]);
+    k->review.missing = p->data.missing.size > 0 ? p->data.missing : k->review.missing;
+    for (uint32_t i = 0; i < p->data.faults.count; i++) {
+        const struct template_fault *fault = p->data.faults.items[i];
+        const char *text = sql_string(k->results, bytes_str(describe(t, p, fault->text)));
+        struct alert_template_finding *f = sql_take(k->results, sizeof *f);
+        *f = (struct alert_template_finding){fault->kind, p->is_label, p->name, p->source, text};
+        sql_list_add(k->results, &k->review.findings, f);
+    }
+}
+
+static void run_trial(void *trial)
+{
+    struct trial *k = trial;
+    struct alert_template_fault first = {0};
+    struct alert_templates *t = alert_templates_parse(&k->arena, k->rule, 0, &first);
+    t->batch.is_trial = true;
+    for (uint32_t i = 0; i < t->labels.count; i++) {
+        try_pair(k, t, t->labels.items[i]);
+    }
+    for (uint32_t i = 0; i < t->annotations.count; i++) {
+        try_pair(k, t, t->annotations.items[i]);
+    }
+}
+
+struct alert_template_review alert_templates_review(struct sql_arena *a, const struct rule *r,
+                                                    struct bytes example)
+{
+    struct trial k = {.results = a, .rule = r, .example = example, .arena.context = &k.context};
+    if (r->records) {
+        return k.review;
+    }
+    bool was_paused = sql_guard_pause();
+    sql_context_init(&k.context, a->context->settings, NULL);
+    if (!sql_guard_run(&k.context, run_trial, &k)) {
+        sql_fail(a->context, k.context.error.state, "%s", k.context.error.message);
+    }
+    sql_arena_deinit(&k.arena);
+    sql_context_deinit(&k.context);
+    sql_guard_resume(was_paused);
+    return k.review;
+}
+
+void alert_templates_describe(struct sql_context *c, const struct rule *r, struct buf *out)
+{
+    struct sql_arena arena = {.context = c};
+    struct sql_list findings = alert_templates_review(&arena, r, bytes_str("")).findings;
+    for (uint32_t i = 0; i < findings.count; i++) {
+        const struct alert_template_finding *f = findings.items[i];
+        if (out->size == 0 ||
+            sql_chars_find(buf_bytes(out), 0, bytes_str(f->text)) == SQL_NOT_FOUND) {
+            buf_printf(out, "%s%s", out->size > 0 ? "\n" : "", f->text);
+        }
+    }
+    sql_arena_deinit(&arena);
+}
+
+void alert_template_expand(const char *text, struct bytes labels, double value, struct buf *out)
+{
+    static const struct sql_settings settings;
+    struct sql_context context;
+    struct sql_arena arena = {.context = &context};
+    struct template_data data = {.labels = labels, .value = value};
+    sql_context_init(&context, &settings, NULL);
+    template_expand(&(struct template_batch){.arena = &arena},
+                    template_parse(&arena, bytes_str(text)), &data, out);
+    sql_arena_deinit(&arena);
+    sql_context_deinit(&context);
 }

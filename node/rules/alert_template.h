@@ -1,38 +1,55 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The templates of labels and annotations: the part of Go's template language that rule files use.
- * docs/reference/alerts.md lists it. Any other action stays in the output as text. The value of a
- * label is never read as a template. */
+/* Applies the templates of a rule's labels and annotations, and describes their faults.
+ * promql/templates/promql_template.h has the language. */
 #ifndef TIDEMARK_NODE_RULES_ALERT_TEMPLATE_H
 #define TIDEMARK_NODE_RULES_ALERT_TEMPLATE_H
 
-#include "base/bytes.h"
+#include "node/rules/rule.h"
+#include "promql/templates/promql_template.h"
 
-enum { TEMPLATE_OUTPUT_SIZE_MAX = 16 * 1024 }; /* expansion stops once the output is larger */
-
-struct template_data {
-    struct bytes labels; /* packed (sightings.h) */
-    double value;
-    /* Results, which point into a template. They stay unchanged if there is nothing to report. */
-    struct bytes unsupported; /* an action that stayed as text */
-    struct bytes missing;     /* a label that was used, and that 'labels' lacks */
+/* The first fault of a run. A label's fault comes before any of an annotation. */
+struct alert_template_fault {
+    bool is_of_label;
+    char text[SQL_ERROR_TEXT_SIZE]; /* empty: there is none */
 };
 
-/* Replaces the content of 'out'. */
-void alert_template_expand(struct bytes text, struct template_data *data, struct buf *out);
-/* Expands the value of each packed pair, and sets it in 'labels'. */
-void alert_template_expand_all(struct bytes pairs, struct template_data *data, struct buf *labels);
+/* --- a run, under the guard of the arena's context --- */
 
-/* --- template_functions.c --- */
+struct alert_templates;
 
-struct template_value {
-    enum { TEMPLATE_TEXT, TEMPLATE_NUMBER, TEMPLATE_LABELS } kind;
-    struct bytes text; /* or the packed labels */
-    double number;
+/* The result lives in the arena. It borrows the rule, and 'fault', which it fills in. */
+struct alert_templates *alert_templates_parse(struct sql_arena *a, const struct rule *r,
+                                              int64_t time_ms, struct alert_template_fault *fault);
+/* Sets the rule's labels in 'labels'. 'row' has the labels and the value that the query gave.
+ * Fails the run if a label lacked time or memory, because another label would end the alert. */
+void alert_templates_set_labels(struct alert_templates *t, struct sighting row, struct buf *labels);
+/* Fills the empty 'out'. Shortens the annotations if they and 'used_size' bytes are too much for
+ * an alert. */
+void alert_templates_annotate(struct alert_templates *t, struct sighting row, size_t used_size,
+                              struct buf *out);
+
+/* --- without a run --- */
+
+struct alert_template_finding {
+    enum template_fault_kind kind;
+    bool is_of_label;
+    struct bytes name, source; /* of the label or annotation; they point into the rule */
+    const char *text;          /* names it, the action and the reason */
 };
 
-void template_value_print(struct template_value v, struct buf *out);
-/* Appends a function's result. Returns false if it is unknown, or its arguments do not fit. */
-bool template_function_call(struct bytes name, const struct template_value *args, size_t count,
-                            struct buf *out);
+struct alert_template_review {
+    struct sql_list findings; /* struct alert_template_finding */
+    struct bytes missing;     /* a label that a template names, and that the example lacks */
+    bool has_value_in_label;
+};
+
+/* Tries every branch of the rule's templates on an example of its query's labels. It reads no
+ * data. The result lives in the arena, whose context gets any error. */
+struct alert_template_review alert_templates_review(struct sql_arena *a, const struct rule *r,
+                                                    struct bytes example);
+/* Appends what is wrong with the rule's templates, except what 'out' already says. */
+void alert_templates_describe(struct sql_context *c, const struct rule *r, struct buf *out);
+/* Expands a template of the program itself, which must be free of faults and of queries. */
+void alert_template_expand(const char *text, struct bytes labels, double value, struct buf *out);
 
 #endif

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "ingest/prometheus/remote_histogram.h"
-#include "node/rules/alert_template.h"
 #include "promql/evaluation/promql_evaluation.h"
 #include "promql/promql_attempts.h"
 #include "sql/core/sql_remarks.h"
@@ -21,6 +20,7 @@ struct evaluation {
     struct sql_arena arena;
     struct tsdb_view *view;
     struct sql_cursor *cursor;
+    struct alert_templates *templates; /* NULL before the first alert */
 };
 
 static void check_limits(struct evaluation *v, size_t item_size)
@@ -56,11 +56,15 @@ static void add(struct evaluation *v, struct bytes own_labels, struct promql_sam
             remote_histogram_put(&detail, sample.histogram, v->q->time_ms);
         }
     } else {
-        struct template_data data = {.labels = own_labels, .value = sample.value};
-        alert_template_expand_all(r->labels, &data, &labels);
-        alert_template_expand_all(r->annotations, &data, &detail);
+        const struct sighting row = {.labels = own_labels, .value = sample.value};
+        if (v->templates == NULL) {
+            v->templates =
+                alert_templates_parse(&v->arena, r, v->q->time_ms, &v->q->template_fault);
+        }
+        alert_templates_set_labels(v->templates, row, &labels);
         labels_set(&labels, LABEL_ALERT_NAME, bytes_str(r->name));
         labels_set(&labels, LABEL_DATABASE, bytes_str(r->database));
+        alert_templates_annotate(v->templates, row, labels.size, &detail);
     }
     check_limits(v, labels.size + detail.size);
     sightings_add(&v->q->seen,

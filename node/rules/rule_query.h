@@ -3,7 +3,7 @@
 #ifndef TIDEMARK_NODE_RULES_RULE_QUERY_H
 #define TIDEMARK_NODE_RULES_RULE_QUERY_H
 
-#include "node/rules/rule.h"
+#include "node/rules/alert_template.h"
 #include "sql/session/sql_statement_kind.h"
 
 /* The caller sets the first fields, and zeroes the rest. */
@@ -21,6 +21,7 @@ struct rule_query {
     /* A computed integer column of a query without the column "value", or empty. */
     struct bytes likely_value;
     char omission[SQL_ERROR_TEXT_SIZE]; /* the warning of a query that lacks expired rows */
+    struct alert_template_fault template_fault;
 };
 
 /* Reads 'view' with the rights and limits of 'settings'. Returns false if q->error is set. */

@@ -5,7 +5,7 @@
 #include "base/hash.h"
 #include "base/text/quote.h"
 #include "influxql/influxql_continuous.h"
-#include "node/rules/alert_template.h"
+#include "node/rules/rule_load.h"
 #include "node/rules/rule_query.h"
 #include "node/rules/rule_store.h"
 #include "node/rules/rule_syntax.h"
@@ -20,7 +20,7 @@
 #define NOTE(x, ...)                                                                               \
     sql_session_notice((x)->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, __VA_ARGS__)
 
-enum { ATTEMPTS_MAX = 5, QUOTED_SIZE_MAX = 100, RULES_NAMED_MAX = 10 };
+enum { ATTEMPTS_MAX = 5, RULES_NAMED_MAX = 10 };
 
 /* The rules that ALTER or DROP names. */
 struct target {
@@ -33,6 +33,7 @@ struct target {
 struct edit {
     struct sql_execution *x;
     const char *database;
+    const char *file; /* that CREATE RULES replaces; may be NULL */
     void (*apply)(struct edit *e);
     struct rule_list added;
     struct rule_store store;
@@ -105,6 +106,9 @@ static void attempt(struct edit *e)
         rule_store_commit(&e->store);
     }
     rule_store_close(&e->store);
+    if (e->file != NULL && rule_store_is_ok(&e->store) && !sql_failed(e->x->context)) {
+        rule_load_warn_of_removed(e->x, e->file, &e->stored, &e->added, false);
+    }
     rule_list_deinit(&e->stored);
 }
 
@@ -150,38 +154,6 @@ static bool is_imported(struct sql_execution *x)
 {
     return strncmp(sql_execution_words(x), "import", strlen("import")) == 0 ||
            strcmp(sql_execution_words(x), "restore database") == 0;
-}
-
-static int quoted_size(struct bytes text)
-{
-    return text.size < QUOTED_SIZE_MAX ? (int)text.size : QUOTED_SIZE_MAX;
-}
-
-static void check_templates(struct sql_execution *x, const struct rule_query *q)
-{
-    const struct rule *r = q->rule;
-    struct template_data data = {.labels = q->labels, .value = 1};
-    struct buf expanded[2] = {{0}, {0}};
-    alert_template_expand_all(r->labels, &data, &expanded[0]);
-    data.value = 2;
-    alert_template_expand_all(r->labels, &data, &expanded[1]);
-    if (!bytes_equal(buf_bytes(&expanded[0]), buf_bytes(&expanded[1]))) {
-        WARN(x,
-             "alert \"%s\": a label uses $value, so each new value starts a new alert; use an "
-             "annotation",
-             r->name);
-    }
-    alert_template_expand_all(r->annotations, &data, &expanded[0]);
-    buf_deinit(&expanded[0]);
-    buf_deinit(&expanded[1]);
-    if (data.unsupported.size > 0) {
-        WARN(x, "alert \"%s\": the template action %.*s is not supported, and stays as text",
-             r->name, quoted_size(data.unsupported), (const char *)data.unsupported.data);
-    }
-    if (data.missing.size > 0 && (!r->is_promql || q->seen.count > 0)) {
-        WARN(x, "alert \"%s\": a template uses the label \"%.*s\", which the query does not give",
-             r->name, quoted_size(data.missing), (const char *)data.missing.data);
-    }
 }
 
 static void check_value(struct sql_execution *x, const struct rule_query *q)
@@ -259,8 +231,8 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     r.relations = q.relations;
     add_encoded(e, &r);
     check_receivers(x, &r);
-    if (ok && !r.records && !sql_failed(x->context)) {
-        check_templates(x, &q);
+    if (ok && !sql_failed(x->context)) {
+        rule_load_check(x, &q, is_imported(x));
         check_value(x, &q);
     }
     size_t count = q.seen.count;
@@ -326,6 +298,12 @@ static void run_create(struct sql_execution *x)
         count = prepare_rule(&e, s->rules.items[i], view);
     }
     sql_transaction_release(x->transaction, view);
+    e.file = s->replaces ? s->file : NULL;
+    if (s->is_dry_run && s->replaces && !sql_failed(x->context) &&
+        rule_store_list(x->context, e.database, &e.stored)) {
+        rule_load_warn_of_removed(x, s->file, &e.stored, &e.added, true);
+    }
+    rule_list_deinit(&e.stored);
     if (!sql_failed(x->context) && !s->is_dry_run && commit(&e)) {
         const struct rule *alert = s->file[0] == '\0' ? s->rules.items[0] : NULL;
         log_change(&e, alert != NULL ? alert->name : s->file);

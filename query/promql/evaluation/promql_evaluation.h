@@ -302,6 +302,10 @@ struct promql_sample promql_apply(struct promql_task *t, struct promql_sample le
                                   struct promql_sample right);
 /* Returns the string argument 'n'. Fails unless it is a valid label name. */
 struct bytes promql_label_name(struct promql_task *t, const struct promql_node *n);
+/* Appends 'rest', with $1 and $name replaced by the groups of the last match in 'source'. Stops once
+ * 'out' has more than 'size_max' bytes. */
+void promql_put_replacement(const struct sql_regex *r, struct bytes source, struct bytes rest,
+                            size_t size_max, struct buf *out);
 
 /* The labels by which the task's node groups or matches a series: by, without, on or ignoring. */
 static inline struct bytes promql_group_of(struct promql_task *t, struct bytes labels)

@@ -74,6 +74,19 @@ static struct bytes group_text(const struct sql_regex *r, struct bytes name, str
     return bytes_str("");
 }
 
+void promql_put_replacement(const struct sql_regex *r, struct bytes source, struct bytes rest,
+                            size_t size_max, struct buf *out)
+{
+    sql_charge(rest.size);
+    while (rest.size > 0 && out->size <= size_max) {
+        uint8_t c = rest.data[0];
+        bool is_doubled = c == '$' && rest.size > 1 && rest.data[1] == '$';
+        rest = bytes_of(rest.data + 1 + is_doubled, rest.size - 1 - is_doubled);
+        struct bytes name = c == '$' && !is_doubled ? take_reference(&rest) : (struct bytes){0};
+        buf_put_bytes(out, name.size > 0 ? group_text(r, name, source) : bytes_of(&c, 1));
+    }
+}
+
 static void replace_label(void *relabeler, const struct promql_series *s)
 {
     const struct relabeler *r = relabeler;
@@ -84,16 +97,7 @@ static void replace_label(void *relabeler, const struct promql_series *s)
         return;
     }
     struct buf value = {0};
-    struct bytes rest = promql_arg(n, 2)->text;
-    sql_charge(rest.size);
-    while (rest.size > 0) {
-        uint8_t c = rest.data[0];
-        bool is_doubled = c == '$' && rest.size > 1 && rest.data[1] == '$';
-        rest = bytes_of(rest.data + 1 + is_doubled, rest.size - 1 - is_doubled);
-        struct bytes name = c == '$' && !is_doubled ? take_reference(&rest) : (struct bytes){0};
-        buf_put_bytes(&value,
-                      name.size > 0 ? group_text(r->pattern, name, source) : bytes_of(&c, 1));
-    }
+    promql_put_replacement(r->pattern, source, promql_arg(n, 2)->text, SIZE_MAX, &value);
     emit_with(r, s, &value);
 }
 

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Judges new rules, and compares them with the stored ones. */
+#include "node/rules/rule_load.h"
+
+#include "node/rules/rule_store.h"
+
+#define WARN(x, ...) sql_session_notice((x)->session, "WARNING", SQLSTATE_WARNING, __VA_ARGS__)
+
+enum { QUOTED_SIZE_MAX = 100 };
+
+static bool has_same_name(const struct rule *a, const struct rule *b)
+{
+    return a->records == b->records && strcmp(a->name, b->name) == 0;
+}
+
+/* Whether a stored rule has the name, and the template of 'f'. 'f' may be NULL. */
+static bool is_stored(struct sql_execution *x, const struct rule *r,
+                      const struct alert_template_finding *f)
+{
+    struct rule_list stored = {0};
+    bool is_found = false;
+    (void)rule_store_list(x->context, r->database, &stored);
+    for (size_t i = 0; i < stored.count && !is_found; i++) {
+        const struct rule *old = stored.items[i];
+        is_found =
+            has_same_name(old, r) &&
+            (f == NULL ||
+             bytes_equal(f->source, promql_labels_get(
+                                        f->is_of_label ? old->labels : old->annotations, f->name)));
+    }
+    rule_list_deinit(&stored);
+    return is_found;
+}
+
+static void check_recorded_name(struct sql_execution *x, const struct rule *r, bool is_imported)
+{
+    static const char advice[] =
+        "the name of a metric cannot have braces; put its labels under labels";
+    if (strpbrk(r->name, "{}") == NULL) {
+        return;
+    }
+    if (is_imported || is_stored(x, r, NULL)) {
+        WARN(x, "rule \"%s\": %s", r->name, advice);
+    } else {
+        sql_fail(x->context, SQLSTATE_INVALID_OBJECT_DEFINITION, "rule \"%s\": %s", r->name,
+                 advice);
+    }
+}
+
+static void check_findings(struct sql_execution *x, const struct rule *r, struct sql_list findings,
+                           bool is_imported)
+{
+    const uint8_t *tolerated = NULL;
+    for (uint32_t i = 0; i < findings.count && !sql_failed(x->context); i++) {
+        const struct alert_template_finding *f = findings.items[i];
+        bool is_grave = f->kind == TEMPLATE_UNENDED
+                            ? f->is_of_label || r->file[0] != '\0'
+                            : f->is_of_label && f->kind == TEMPLATE_MALFORMED;
+        if (is_grave && !is_imported && f->source.data != tolerated && !is_stored(x, r, f)) {
+            sql_fail(x->context, SQLSTATE_INVALID_OBJECT_DEFINITION, "alert \"%s\": %s", r->name,
+                     f->text);
+            sql_hint(x->context,
+                     "Correct the template. For two braces as text, write {{ \"{{\" }}.");
+            return;
+        }
+        tolerated = is_grave ? f->source.data : tolerated;
+        WARN(x, "alert \"%s\": %s%s%s", r->name, f->text,
+             f->kind != TEMPLATE_UNENDED ? "; the action stays as text" : "",
+             f->is_of_label ? "; the rule then counts as failing" : "");
+    }
+}
+
+void rule_load_check(struct sql_execution *x, const struct rule_query *q, bool is_imported)
+{
+    const struct rule *r = q->rule;
+    if (r->records) {
+        check_recorded_name(x, r, is_imported);
+        return;
+    }
+    struct alert_template_review review = alert_templates_review(x->arena, r, q->labels);
+    check_findings(x, r, review.findings, is_imported);
+    if (sql_failed(x->context)) {
+        return;
+    }
+    if (review.findings.count == 0 && q->template_fault.text[0] != '\0') {
+        WARN(x, "alert \"%s\": %s", r->name, q->template_fault.text);
+    }
+    if (review.has_value_in_label) {
+        WARN(x,
+             "alert \"%s\": a label uses $value, so each new value starts a new alert; use an "
+             "annotation",
+             r->name);
+    }
+    if (review.missing.size > 0 && (!r->is_promql || q->seen.count > 0)) {
+        struct bytes name = template_cut(review.missing, QUOTED_SIZE_MAX);
+        WARN(x, "alert \"%s\": a template uses the label \"%.*s\", which the query does not give",
+             r->name, (int)name.size, (const char *)name.data);
+    }
+}
+
+/* Finds a rule of 'added' that is not yet taken, and takes it. */
+static bool take_successor(const struct rule *old, const struct rule_list *added, bool *is_taken,
+                           bool needs_id)
+{
+    for (size_t i = 0; i < added->count; i++) {
+        const struct rule *r = added->items[i];
+        if (!is_taken[i] &&
+            (needs_id ? r->id == old->id
+                      : has_same_name(r, old) && strcmp(r->group, old->group) == 0)) {
+            is_taken[i] = true;
+            return true;
+        }
+    }
+    return false;
+}
+
+void rule_load_warn_of_removed(struct sql_execution *x, const char *file,
+                               const struct rule_list *stored, const struct rule_list *added,
+                               bool is_dry_run)
+{
+    bool *is_taken = sql_new(x->arena, added->count + 1, sizeof *is_taken);
+    struct sql_list unmatched = {0};
+    for (size_t i = 0; i < stored->count && file[0] != '\0'; i++) {
+        struct rule *old = stored->items[i];
+        if (strcmp(old->file, file) == 0 && !take_successor(old, added, is_taken, true)) {
+            sql_list_add(x->arena, &unmatched, old);
+        }
+    }
+    for (uint32_t i = 0; i < unmatched.count; i++) {
+        const struct rule *old = unmatched.items[i];
+        if (!take_successor(old, added, is_taken, false)) {
+            WARN(x, "%s \"%s\" of group \"%s\" %s removed, because the new \"%s\" lacks it",
+                 old->records ? "recording rule" : "alert", old->name, old->group,
+                 is_dry_run ? "would be" : "is", file);
+        }
+    }
+}

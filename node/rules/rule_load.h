@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What CREATE ALERT and CREATE RULES say about templates, names and the rules that they remove. */
+#ifndef TIDEMARK_NODE_RULES_RULE_LOAD_H
+#define TIDEMARK_NODE_RULES_RULE_LOAD_H
+
+#include "node/rules/rule_query.h"
+
+/* Warns of each fault in the templates of a rule whose query has been checked. Fails the statement
+ * for a malformed label, and for two mistakes in a file that promtool refuses: a block without its
+ * end, and a recorded name with braces. Earlier releases took these, so they only get a warning if
+ * the rule is imported, or is stored like that already. */
+void rule_load_check(struct sql_execution *x, const struct rule_query *q, bool is_imported);
+/* Warns of each stored rule of the file that 'added' lacks. A rule whose labels change is not
+ * removed, although it gets another id. */
+void rule_load_warn_of_removed(struct sql_execution *x, const char *file,
+                               const struct rule_list *stored, const struct rule_list *added,
+                               bool is_dry_run);
+
+#endif
