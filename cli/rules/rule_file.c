@@ -2,13 +2,17 @@
 /* Walks the YAML of a rule file, and writes its groups as SQL. */
 #include "cli/rules/rule_file.h"
 
+#include <math.h>
+#include <stdlib.h>
 #include <yaml.h>
 
 #include "base/check.h"
+#include "base/text/duration.h"
 #include "base/text/quote.h"
 
 /* libyaml takes quadratic time for deep nesting and for many anchors. */
-enum { DEPTH_MAX = 32, ANCHORS_MAX = 1000, KEYS_MAX = 128 };
+enum { DEPTH_MAX = 32, ANCHORS_MAX = 1000, KEYS_MAX = 128, MERGES_MAX = 128 };
+enum { NUMBER_SIZE_MAX = 64 };
 
 /* The first error stays, and the walk then ends early. */
 struct reader {
@@ -54,7 +58,8 @@ static bool is_null(struct reader *r, const yaml_node_t *n)
         return n == NULL;
     }
     const char *text = text_of(r, n);
-    return text[0] == '\0' || strcmp(text, "~") == 0 || strcmp(text, "null") == 0;
+    return text[0] == '\0' || strcmp(text, "~") == 0 || strcmp(text, "null") == 0 ||
+           strcmp(text, "Null") == 0 || strcmp(text, "NULL") == 0;
 }
 
 static size_t find(struct reader *r, const struct fields *f, const char *key)
@@ -93,15 +98,34 @@ static const yaml_node_t *add_own_fields(struct reader *r, struct fields *f, con
     return merged;
 }
 
-/* Adds the keys that 'f' lacks. 'n' may be NULL. */
+/* Adds the keys that 'f' lacks. 'n' may be NULL. Of a merged list, the earlier mapping wins. */
 static void add_fields(struct reader *r, struct fields *f, const yaml_node_t *n)
 {
+    const yaml_node_t *waiting[MERGES_MAX] = {n};
+    size_t count = 1;
     f->node = n;
-    for (size_t depth = 0; !is_null(r, n) && r->error.code == ERR_OK; depth++) {
-        if (n->type != YAML_MAPPING_NODE || depth == DEPTH_MAX) {
+    for (size_t seen = 1; count > 0 && r->error.code == ERR_OK;) {
+        n = waiting[--count];
+        if (is_null(r, n)) {
+            continue;
+        }
+        if (n->type != YAML_MAPPING_NODE) {
             fail(r, n, "expected keys with values", "");
-        } else {
-            n = add_own_fields(r, f, n);
+            return;
+        }
+        const yaml_node_t *merged = add_own_fields(r, f, n);
+        bool is_list = merged != NULL && merged->type == YAML_SEQUENCE_NODE;
+        size_t more =
+            is_list ? (size_t)(merged->data.sequence.items.top - merged->data.sequence.items.start)
+                    : merged != NULL;
+        seen += more;
+        if (seen > MERGES_MAX) {
+            fail(r, n, "expected keys with values, but << merges without end", "");
+            return;
+        }
+        while (more-- > 0) {
+            waiting[count++] =
+                is_list ? node_at(r, merged->data.sequence.items.start[more]) : merged;
         }
     }
 }
@@ -168,30 +192,78 @@ static void put_pairs(struct reader *r, const char *before, const yaml_node_t *o
     buf_printf(r->out, "%s", pairs.count > 0 ? ")" : "");
 }
 
+/* Prometheus takes any of YAML's numbers, and none below 1 is a limit. */
 static void put_limit(struct reader *r, const yaml_node_t *n)
 {
-    if (n != NULL) {
-        const char *text = text_of(r, n);
-        if (text[0] == '\0' || text[strspn(text, "0123456789")] != '\0') {
-            fail(r, n, "the limit must be a whole number", "");
-        }
-        buf_printf(r->out, " LIMIT %s", text);
+    char plain[NUMBER_SIZE_MAX] = "";
+    size_t size = 0;
+    if (n == NULL) {
+        return;
+    }
+    const char *p = text_of(r, n);
+    for (; *p != '\0' && size + 1 < sizeof plain; p++) {
+        plain[size] = *p != '_' ? *p : '\0';
+        size += *p != '_';
+    }
+    char *end = NULL;
+    double limit = strtod(plain, &end);
+    if (*p != '\0' || size == 0 || *end != '\0' || !isfinite(limit)) {
+        fail(r, n, "the limit must be a whole number", "");
+    } else if (limit >= 1) {
+        buf_printf(r->out, " LIMIT %d", limit < INT32_MAX ? (int)limit : INT32_MAX);
+    }
+}
+
+/* Returns NULL also for a duration of zero, which means the default. */
+static const yaml_node_t *get_duration(struct reader *r, const struct fields *f, const char *key)
+{
+    const yaml_node_t *n = get(r, f, key);
+    const char *text = n != NULL ? text_of(r, n) : "";
+    uint64_t ms = 1;
+    return duration_parse(text, (struct duration_rules){.ms_max = UINT64_MAX}, &ms) && ms == 0
+               ? NULL
+               : n;
+}
+
+static bool has_name(struct reader *r, const struct fields *rule, const char *key)
+{
+    return get(r, rule, key) != NULL && text_of(r, get(r, rule, key))[0] != '\0';
+}
+
+/* A recording rule may have the keys of an alert, if they are empty. */
+static void check_record(struct reader *r, const struct fields *rule)
+{
+    struct fields annotations = {0};
+    add_fields(r, &annotations, get(r, rule, "annotations"));
+    const char *key = annotations.count > 0 ? "annotations" : NULL;
+    key = get_duration(r, rule, "keep_firing_for") != NULL ? "keep_firing_for" : key;
+    key = get_duration(r, rule, "for") != NULL ? "for" : key;
+    key = has_name(r, rule, "alert") ? "alert" : key;
+    if (key != NULL) {
+        fail(r, get(r, rule, key), "a recording rule cannot have the key ", key);
     }
 }
 
 static void put_rule(struct reader *r, const struct fields *group, const yaml_node_t *n)
 {
-    static const char *const of_record[] = {"record", "expr", "labels", NULL};
-    static const char *const of_alert[] = {
-        "alert", "expr", "labels", "annotations", "for", "keep_firing_for", NULL};
+    static const char *const keys[] = {"alert", "record",          "expr", "labels", "annotations",
+                                       "for",   "keep_firing_for", NULL};
     struct fields rule = {0};
     add_fields(r, &rule, n);
-    bool records = get(r, &rule, "record") != NULL;
-    check_keys(r, &rule, records ? of_record : of_alert);
+    check_keys(r, &rule, keys);
+    bool records = has_name(r, &rule, "record");
+    const char *kind = records ? "record" : "alert";
+    if (records) {
+        check_record(r, &rule);
+    }
     *(records ? &r->file->record_count : &r->file->alert_count) += 1;
-    put_required(r, records ? "RECORD " : "ALERT ", &rule, records ? "record" : "alert");
-    put_text(r, " FOR ", get(r, &rule, "for"));
-    put_text(r, " KEEP FIRING FOR ", get(r, &rule, "keep_firing_for"));
+    put_required(r, records ? "RECORD " : "ALERT ", &rule, kind);
+    if (r->error.code == ERR_OK) {
+        buf_put_str(&r->file->rules, text_of(r, get(r, group, "name")));
+        buf_put_str(&r->file->rules, text_of(r, get(r, &rule, kind)));
+    }
+    put_text(r, " FOR ", get_duration(r, &rule, "for"));
+    put_text(r, " KEEP FIRING FOR ", get_duration(r, &rule, "keep_firing_for"));
     put_text(r, " OFFSET ", get(r, group, "query_offset"));
     put_limit(r, get(r, group, "limit"));
     if (!records && r->file->receivers.size > 0) {
@@ -203,24 +275,29 @@ static void put_rule(struct reader *r, const struct fields *group, const yaml_no
     put_required(r, " AS PROMQL ", &rule, "expr");
 }
 
+/* Leaves out a group without rules. partial_response_strategy is Thanos's, and means nothing here. */
 static void put_group(struct reader *r, const yaml_node_t *n)
 {
-    static const char *const keys[] = {"name",  "interval", "query_offset", "limit", "labels",
-                                       "rules", NULL};
+    static const char *const keys[] = {
+        "name", "interval", "query_offset", "limit", "labels", "rules", "partial_response_strategy",
+        NULL};
     struct fields group = {0};
+    size_t count = 0;
     add_fields(r, &group, n);
     check_keys(r, &group, keys);
     const yaml_node_t *rules = get(r, &group, "rules");
-    if (item_at(r, rules, 0) == NULL) {
-        return;
-    }
-    put_required(r, r->file->group_count++ == 0 ? "GROUP " : ", GROUP ", &group, "name");
-    put_text(r, " EVERY ", get(r, &group, "interval"));
     for (size_t i = 0; (n = item_at(r, rules, i)) != NULL; i++) {
-        buf_printf(r->out, "%s", i == 0 ? " (" : ", ");
+        if (is_null(r, n)) {
+            continue;
+        }
+        if (count == 0) {
+            put_required(r, r->file->group_count++ == 0 ? "GROUP " : ", GROUP ", &group, "name");
+            put_text(r, " EVERY ", get_duration(r, &group, "interval"));
+        }
+        buf_printf(r->out, "%s", count++ == 0 ? " (" : ", ");
         put_rule(r, &group, n);
     }
-    buf_put_u8(r->out, ')');
+    buf_printf(r->out, "%s", count > 0 ? ")" : "");
 }
 
 static void put_document(struct reader *r, const yaml_node_t *root)
@@ -284,24 +361,22 @@ static bool read_document(struct reader *r, yaml_parser_t *parser)
 
 enum err_code rule_file_read(struct rule_file *f, struct bytes text, struct err *e)
 {
-    struct reader r = {.file = f, .out = &f->statement};
+    struct reader r = {.file = f, .out = &f->groups};
     yaml_parser_t parser;
     if (!is_modest(text)) {
         return err_set(e, ERR_INVALID, "the file has more than %d levels of brackets or %d anchors",
                        DEPTH_MAX, ANCHORS_MAX);
     }
-    buf_printf(r.out, "CREATE OR REPLACE RULES ");
-    quote_put(r.out, bytes_str(f->name), '\'', '\'');
-    buf_printf(r.out, " (");
     open_parser(&parser, text);
     for (bool more = true; more;) {
         more = read_document(&r, &parser);
     }
     yaml_parser_delete(&parser);
-    buf_put_u8(r.out, ')');
-    if (r.error.code == ERR_OK && f->group_count == 0) {
-        return err_set(e, ERR_INVALID,
-                       "the file has no rules; DROP RULES removes those of an earlier load");
-    }
     return r.error.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", r.error.text);
+}
+
+void rule_file_deinit(struct rule_file *f)
+{
+    buf_deinit(&f->groups);
+    buf_deinit(&f->rules);
 }

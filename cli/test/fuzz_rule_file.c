@@ -8,18 +8,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    struct rule_file f = {.name = "f"};
+    struct rule_file f = {0};
     struct err e;
     bool ok = rule_file_read(&f, bytes_of(data, size), &e) == ERR_OK;
     bool is_quoted = false;
-    for (size_t i = 0; ok && i < f.statement.size; i++) {
-        uint8_t c = f.statement.data[i];
+    for (size_t i = 0; ok && i < f.groups.size; i++) {
+        uint8_t c = f.groups.data[i];
         is_quoted ^= c == '\'';
         CHECK(c != 0);
         CHECK(is_quoted || (ascii_is_alnum(c) && !ascii_is_lower(c)) ||
               strchr("' (),=", c) != NULL);
     }
     CHECK(!is_quoted);
-    buf_deinit(&f.statement);
+    rule_file_deinit(&f);
     return 0;
 }

@@ -4,12 +4,12 @@
 
 static void expect_result(const char *text, const char *part)
 {
-    struct rule_file f = {.name = "f", .receivers = bytes_str("ops")};
+    struct rule_file f = {.receivers = bytes_str("ops")};
     struct err e;
     bool ok = rule_file_read(&f, bytes_str(text), &e) == ERR_OK;
-    buf_put_u8(&f.statement, 0);
-    EXPECT_CONTAINS(ok ? (const char *)f.statement.data : e.text, part);
-    buf_deinit(&f.statement);
+    buf_put_u8(&f.groups, 0);
+    EXPECT_CONTAINS(ok ? (const char *)f.groups.data : e.text, part);
+    rule_file_deinit(&f);
 }
 
 TEST(rule_file, a_rule_of_the_operator_overrides_the_labels_of_its_group)
@@ -17,7 +17,7 @@ TEST(rule_file, a_rule_of_the_operator_overrides_the_labels_of_its_group)
     expect_result(
         "kind: PrometheusRule\nspec: {groups: [{name: g, labels: {a: 1, b: 2}, rules: [{alert: A, "
         "expr: up, labels: {a: it's}}]}]}\n---\n",
-        "'f' (GROUP 'g' (ALERT 'A' NOTIFY ops LABELS ('a' = 'it''s', 'b' = '2') AS PROMQL 'up'))");
+        "GROUP 'g' (ALERT 'A' NOTIFY ops LABELS ('a' = 'it''s', 'b' = '2') AS PROMQL 'up')");
 }
 
 TEST(rule_file, a_mistake_names_its_line)
@@ -27,5 +27,24 @@ TEST(rule_file, a_mistake_names_its_line)
     expect_result("groups: []\ngroups: []", "line 2: repeated key groups");
     expect_result("&a {<<: *a}", "line 1: expected keys");
     expect_result("groups:\n\t- x", "line 2");
-    expect_result("", "no rules");
+    expect_result("groups: [{name: g, rules: [{record: a, expr: up,\n for: 1s}]}]",
+                  "line 2: a recording rule cannot have the key for");
+    expect_result("groups: [{name: g, limit: 5x, rules: [{record: a, expr: up}]}]", "whole number");
+}
+
+TEST(rule_file, the_earlier_mapping_of_a_merged_list_wins)
+{
+    expect_result("groups: [{name: g, rules: [&a {<<: {for: 1m}, alert: A, expr: a}, "
+                  "&b {alert: B, expr: b, for: 2m, labels: {x: y}}, {<<: [*a, *b], expr: c}]}]",
+                  "ALERT 'A' FOR '1m' NOTIFY ops LABELS ('x' = 'y') AS PROMQL 'c')");
+}
+
+TEST(rule_file, empty_and_zero_values_mean_the_default)
+{
+    expect_result(
+        "groups: [~, {name: g, interval: 0s, limit: -1, partial_response_strategy: warn, rules: "
+        "[~, {record: r, alert: '', for: 0s, annotations: {}, labels: Null, expr: up}]}]",
+        "GROUP 'g' (RECORD 'r' AS PROMQL 'up')");
+    expect_result("groups: [{name: g, limit: 1_000, rules: [{record: r, expr: up}]}]",
+                  "LIMIT 1000 AS");
 }
