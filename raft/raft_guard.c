@@ -188,6 +188,17 @@ uint64_t raft_guard_timeout(const struct raft_guards *g, uint64_t timeout_ms, ui
     return timeout_ms;
 }
 
+/* At each timeout, libraft resets every peer to probing that has not responded since the last one,
+ * even if nothing was sent to it. The heartbeats of a slow or dead peer have their own rhythm. They
+ * would thus make the next entry wait for the next heartbeat of the healthy peer. */
+bool raft_guard_idle_peer(const struct raft_guards *g, uint64_t sent_ms, uint64_t answered_ms,
+                          uint64_t checked_ms)
+{
+    CHECK(g != NULL);
+    CHECK(checked_ms < UINT64_MAX);
+    return answered_ms >= sent_ms && answered_ms < checked_ms && raft_guard_is_on(g, RAFT_G17);
+}
+
 /* libraft can send TimeoutNow when the peer has acknowledged an older end of the log, although
  * more entries were appended since. The peer then ignores the message, and libraft never repeats
  * it. */

@@ -17,6 +17,7 @@
  *   G14 a newer checkpoint makes a peer in need of a snapshot wait 30 s      liveness
  *   G15 a candidate keeps raising its term and keeps disrupt_leader set      liveness
  *   G16 a restarted sole voter leads again without a new term                safety
+ *   G17 an idle peer counts as unreachable at another peer's heartbeat       slow
  *
  * A guard uses only its arguments. Tests disable one through raft_guards.off to show the defect. */
 #ifndef TIDEMARK_RAFT_RAFT_GUARD_H
@@ -42,6 +43,7 @@ enum raft_guard_number {
     RAFT_G14,
     RAFT_G15,
     RAFT_G16,
+    RAFT_G17,
     /* Rules of safety-rules.md that tests can disable in the same way. */
     RAFT_B1,            /* messages wait for hard state */
     RAFT_B5_HELD,       /* majorities before a membership step */
@@ -97,6 +99,9 @@ void raft_guard_neutral(struct raft_packet *out, uint64_t peer, uint64_t term);
 /* G9: when the next timeout of libraft may be delivered. */
 uint64_t raft_guard_timeout(const struct raft_guards *g, uint64_t timeout_ms, uint64_t last_ms,
                             unsigned heartbeat_ms);
+/* G17: whether a peer's last response must be repeated before the leader's next timeout. */
+bool raft_guard_idle_peer(const struct raft_guards *g, uint64_t sent_ms, uint64_t answered_ms,
+                          uint64_t checked_ms);
 /* G10: whether a leadership transfer to a peer may start. */
 bool raft_guard_hand_over(const struct raft_guards *g, uint64_t match, uint64_t last);
 /* G11: lowers the hint of our own rejection to before the conflicting term. */

@@ -148,6 +148,7 @@ void raft_lead_end(struct replica *r)
         raft_elect_longer(r, RAFT_ELECTION_MS);
     }
     r->leading = false;
+    r->succession.led_ms = r->now_ms;
     r->lead_index = 0;
     r->transfer.wanted = false;
     for (size_t i = 0; i < r->peer_count; i++) {
@@ -160,6 +161,33 @@ void raft_lead_end(struct replica *r)
     fail_reads(r);
     raft_change_fail(r, "this node does not lead any more");
     CHECK(!r->change.wanted);
+}
+
+/* libraft has no event for this, so it gets a reply of a higher term in a member's name. */
+enum err_code raft_lead_step_down(struct replica *r, struct err *e)
+{
+    const struct configuration *c = raft_history_last(&r->history);
+    CHECK(!r->stopped);
+    if (r->core.state != RAFT_LEADER) {
+        return err_set(e, ERR_NOT_LEADER, "this node does not lead");
+    }
+    size_t other = c->servers[0].id == r->options.id ? 1 : 0;
+    if (other >= c->count) {
+        return err_set(e, ERR_STATE, "no other node could lead");
+    }
+    char address[RAFT_CORE_ADDRESS_SIZE];
+    raft_core_address(c->servers[other].id, address);
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESULT,
+                             .server_id = c->servers[other].id,
+                             .server_address = address};
+    m.append_entries_result.version = RAFT_MESSAGE_RESULT_VERSION;
+    m.append_entries_result.term = raft_current_term(&r->core) + 1;
+    struct raft_input input = {.event = {.type = RAFT_RECEIVE}};
+    input.event.receive.message = &m;
+    int rv = raft_update_step(r, &input);
+    CHECK(rv == 0 || r->stopped);
+    CHECK(r->core.state == RAFT_FOLLOWER || r->stopped);
+    return ERR_OK;
 }
 
 /* --- reads --- */

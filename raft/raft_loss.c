@@ -69,8 +69,8 @@ enum err_code raft_loss_peer_linked(struct replica *r, uint64_t id, struct err *
 
 /* A rejection at or below the match index is usually just a delayed message. If it arrives on a
  * newer connection than the acknowledgement, the peer has really lost entries. libraft cannot
- * lower a match index, so a synthetic reply of a higher term makes this leader step down. The
- * next term starts with all match indexes at zero. */
+ * lower a match index, so this leader steps down. The next term starts with all match indexes at
+ * zero. */
 bool raft_loss_peer_lost(struct replica *r, uint64_t id, uint64_t rejected)
 {
     CHECK(r->core.state == RAFT_LEADER);
@@ -81,16 +81,7 @@ bool raft_loss_peer_lost(struct replica *r, uint64_t id, uint64_t rejected)
     struct action *a = raft_actions_put(r->actions, ACTION_PEER_LOST);
     a->id = id;
     a->index = peer->match_before_link;
-    char address[RAFT_CORE_ADDRESS_SIZE];
-    raft_core_address(id, address);
-    struct raft_message m = {
-        .type = RAFT_APPEND_ENTRIES_RESULT, .server_id = id, .server_address = address};
-    m.append_entries_result.version = RAFT_MESSAGE_RESULT_VERSION;
-    m.append_entries_result.term = raft_current_term(&r->core) + 1;
-    struct raft_input input = {.event = {.type = RAFT_RECEIVE}};
-    input.event.receive.message = &m;
-    int rv = raft_update_step(r, &input);
-    CHECK(rv == 0 || r->stopped);
-    CHECK(r->core.state == RAFT_FOLLOWER || r->stopped);
+    enum err_code code = raft_lead_step_down(r, NULL);
+    CHECK(code == ERR_OK);
     return true;
 }

@@ -205,6 +205,33 @@ static void note_contact(struct replica *r, uint64_t id)
     }
 }
 
+/* Gives libraft a response to a neutral heartbeat, which only shows that the peer is alive. */
+static void step_neutral_result(struct replica *r, uint64_t id)
+{
+    CHECK(r->leading);
+    CHECK(r->lead_term == raft_current_term(&r->core));
+    struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = id};
+    m.append_entries_result =
+        (struct raft_append_entries_result){.version = RAFT_MESSAGE_RESULT_VERSION,
+                                            .term = r->lead_term,
+                                            .features = RAFT_MESSAGE_FEATURES};
+    step_message(r, &m);
+}
+
+void raft_receive_idle_peers(struct replica *r)
+{
+    CHECK(r->peer_count <= LIMIT_NODES_MAX);
+    CHECK(r->actions != NULL);
+    for (size_t i = 0; i < r->peer_count && r->leading && !r->stopped; i++) {
+        const struct raft_peer *p = &r->peers[i];
+        if (p->contact.term == r->lead_term &&
+            raft_guard_idle_peer(&r->guards, p->sent_ms, p->contact.ms,
+                                 r->core.election_timer_start)) {
+            step_neutral_result(r, p->id);
+        }
+    }
+}
+
 /* On a slow link, heartbeats and their responses wait behind long messages. The bytes of such a
  * message therefore stand in for a neutral heartbeat or its response, which state nothing about a
  * log and confirm no read. That ends once the peer's own clock shows that it has sent neither for an
@@ -228,13 +255,7 @@ void raft_receive_arriving(struct replica *r, const struct event *event)
         return;
     }
     if (r->leading) {
-        CHECK(r->lead_term == term);
-        struct raft_message m = {.type = RAFT_APPEND_ENTRIES_RESULT, .server_id = peer->id};
-        m.append_entries_result =
-            (struct raft_append_entries_result){.version = RAFT_MESSAGE_RESULT_VERSION,
-                                                .term = term,
-                                                .features = RAFT_MESSAGE_FEATURES};
-        step_message(r, &m);
+        step_neutral_result(r, peer->id);
     } else if (r->core.state == RAFT_FOLLOWER && r->leader_id == peer->id && !r->succession.dead) {
         struct raft_packet p;
         raft_guard_neutral(&p, peer->id, term);
@@ -335,15 +356,17 @@ static void receive_install(struct replica *r, const struct raft_packet *p)
 }
 
 /* A node that may not campaign still becomes a pre-vote candidate when libraft's timer fires. It
- * just counts no votes. */
+ * just counts no votes. A shunned node that is past the pre-vote was chosen by its leader. */
 static void receive_vote(struct replica *r, struct raft_packet *p)
 {
     const struct raft_request_vote_result *result = &p->core.request_vote_result;
     CHECK(p->core.type == RAFT_REQUEST_VOTE_RESULT);
     CHECK(!r->stopped);
-    if (raft_guard_vote(&r->guards, result, raft_state(&r->core) == RAFT_CANDIDATE,
-                        raft_current_term(&r->core)) &&
-        (!result->vote_granted || raft_loss_may_campaign(r))) {
+    bool is_candidate = raft_state(&r->core) == RAFT_CANDIDATE;
+    bool holds_back =
+        is_candidate && r->core.candidate_state.in_pre_vote && raft_succession_holds_back(r);
+    if (raft_guard_vote(&r->guards, result, is_candidate, raft_current_term(&r->core)) &&
+        (!result->vote_granted || (raft_loss_may_campaign(r) && !holds_back))) {
         step_message(r, &p->core);
     }
 }

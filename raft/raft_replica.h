@@ -42,6 +42,7 @@ enum {
     RAFT_CHANGE_ELECTIONS = 4,   /* election timeouts that a membership change may wait */
     RAFT_TRANSFER_ELECTIONS = 2, /* election timeouts that a transfer may take */
     RAFT_GONE_ELECTIONS = 10,    /* election timeouts between two elections without a pre-vote */
+    RAFT_SHUNNED_ELECTIONS = 3,  /* election timeouts for which a shunned node does not campaign */
     RAFT_ELECTION_MS = 500, /* the election timeout at bootstrap, which the network must allow */
     RAFT_VOTE_MS = 8000,    /* time that the slowest working disk may need to store a vote */
     RAFT_ANNOUNCE_MS = 2,   /* how long a commit index waits for an append that carries it */
@@ -130,6 +131,8 @@ struct raft_succession {
     uint64_t earliest_ms; /* the earliest time for the turn */
     unsigned retries_left;
     uint64_t took_over_ms; /* when this node last campaigned without a pre-vote, or 0 */
+    uint64_t led_ms;       /* when this node last stopped leading, or 0 */
+    bool is_shunned;
 };
 
 /* The latest time at which the applied state is known to have included all acknowledged writes. */
@@ -232,6 +235,8 @@ void raft_settle(struct replica *r);
 /* --- raft_receive.c --- */
 enum err_code raft_receive(struct replica *r, const struct event *event, struct err *e);
 void raft_receive_arriving(struct replica *r, const struct event *event);
+/* G17. Call it before a timeout: the peers that have answered everything count as alive. */
+void raft_receive_idle_peers(struct replica *r);
 
 /* --- raft_send.c --- */
 void raft_send_packet(struct replica *r, uint64_t peer, const struct raft_packet *p);
@@ -256,6 +261,7 @@ enum err_code raft_lead_submit(struct replica *r, struct event *event, struct er
 enum err_code raft_lead_read(struct replica *r, const struct event *event, struct err *e);
 enum err_code raft_lead_commit_wanted(struct replica *r, const struct event *event, struct err *e);
 enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err *e);
+enum err_code raft_lead_step_down(struct replica *r, struct err *e);
 int raft_lead_propose(struct replica *r, struct entry *const *entries, size_t count);
 bool raft_lead_ready(const struct replica *r); /* reads and membership changes are allowed */
 void raft_lead_begin(struct replica *r);
@@ -293,6 +299,8 @@ bool raft_succession_hears_leader(const struct replica *r);
 enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct err *e);
 /* Call after libraft has answered a vote request. */
 void raft_succession_asked(struct replica *r, const struct raft_request_vote *request);
+/* Rule H4. Whether this node is shunned, and still leaves the election to the others. */
+bool raft_succession_holds_back(const struct replica *r);
 void raft_succession_settle(struct replica *r);
 uint64_t raft_succession_deadline(const struct replica *r); /* UINT64_MAX: none */
 

@@ -192,6 +192,19 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
 
 /* --- campaigning --- */
 
+/* The limit matters, because only this node's log may be complete. Having denied a candidate for
+ * its log already shows that. */
+bool raft_succession_holds_back(const struct replica *r)
+{
+    const struct raft_succession *s = &r->succession;
+    uint64_t since_ms = s->heard_ms > s->led_ms ? s->heard_ms : s->led_ms;
+    CHECK(since_ms <= r->now_ms);
+    CHECK(s->retries_left <= RETRIES_MAX);
+    bool has_denied = s->leader != 0 && s->retries_left < RETRIES_MAX;
+    return s->is_shunned && !has_denied &&
+           r->now_ms - since_ms < (uint64_t)RAFT_SHUNNED_ELECTIONS * r->options.election_ms;
+}
+
 /* Injects a TimeoutNow message in the dead leader's name. The election then starts without a
  * pre-vote, and nodes that still follow that leader vote too. The usual term and log checks
  * apply. */
@@ -263,7 +276,8 @@ void raft_succession_settle(struct replica *r)
         return;
     }
     s->turn = RAFT_TURN_NONE;
-    if (!is_voter(r) || !raft_loss_may_campaign(r) || raft_follow_alone(r)) {
+    if (!is_voter(r) || !raft_loss_may_campaign(r) || raft_follow_alone(r) ||
+        raft_succession_holds_back(r)) {
         return;
     }
     if (may_take_over(r)) {

@@ -329,7 +329,8 @@ static void on_tick(struct replica *r)
         return;
     }
     r->timeout_ms = r->now_ms;
-    if (raft_follow_alone(r)) {
+    raft_receive_idle_peers(r);
+    if (r->stopped || raft_follow_alone(r)) {
         return;
     }
     bool in_vain = r->core.state == RAFT_CANDIDATE;
@@ -471,6 +472,11 @@ static enum err_code dispatch(struct replica *r, struct event *event, struct err
     case EVENT_ARRIVING:
         raft_receive_arriving(r, event);
         return ERR_OK;
+    case EVENT_STEP_DOWN:
+        return raft_lead_step_down(r, e);
+    case EVENT_SHUN:
+        r->succession.is_shunned = event->is_shunned;
+        return ERR_OK;
     case EVENT_COMMIT_WANTED:
         return raft_lead_commit_wanted(r, event, e);
     }
@@ -530,6 +536,7 @@ struct replica_status replica_status(const struct replica *r)
         .first_index = r->log.first,
         .leader_ready = raft_lead_ready(r),
         .installing = r->installing,
+        .is_shunned = r->succession.is_shunned,
         .transferee = r->transfer.wanted ? r->transfer.target : raft_transferee(&r->core),
         .cache_bytes = r->log.bytes,
         .cache_entries = raft_log_cached(&r->log),

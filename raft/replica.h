@@ -95,6 +95,8 @@ enum event_type {
     EVENT_PEER_LINKED,    /* a new link to peer 'id' is up: its process may have restarted */
     EVENT_COMMIT_WANTED,  /* leader: peer 'id' waits to hear that 'index' is committed */
     EVENT_ARRIVING,       /* a part of a long message from peer 'id' has arrived */
+    EVENT_STEP_DOWN,      /* leader: become a follower of the next term (safety-rules.md H2) */
+    EVENT_SHUN,           /* whether this node leaves elections to the others (H4) */
 };
 
 /* The log's free space in bytes (safety-rules.md H1). Received entries that do not fit are
@@ -127,6 +129,7 @@ struct event {
     const struct configuration *configuration; /* CHANGE, CHECKPOINT */
     unsigned heartbeat_ms, election_ms;        /* TIMERS */
     struct replica_floor floor;                /* FLOOR */
+    bool is_shunned;                           /* SHUN */
 };
 
 enum action_type {
@@ -212,6 +215,7 @@ struct replica_status {
     uint64_t first_index;
     bool leader_ready; /* this term's barrier is committed, so reads and changes are allowed */
     bool installing;
+    bool is_shunned;
     uint64_t transferee; /* 0: none */
     size_t cache_bytes, cache_entries;
 };

@@ -510,3 +510,38 @@ TEST(replica_sending, gives_a_feed_up_when_the_disk_can_not_read_now)
     EXPECT(single_count(&f.s, ACTION_READ_LOG) >= 1); /* libraft probes again */
     fed_close(&f);
 }
+
+/* Node 3 is dead, and its heartbeats fall between those of node 2. Returns whether a new entry
+ * leaves for node 2 at once, after each of ten timeouts. */
+static bool sends_at_once_beside_a_dead_peer(unsigned guards_off)
+{
+    struct single s;
+    single_open(&s, &(struct single_options){.count = 3, .guards_off = guards_off});
+    single_lead(&s);
+    single_acknowledge(&s, 2);
+    bool is_prompt = true;
+    for (int i = 0; i < 10; i++) {
+        (void)single_tick(&s, 40);
+        single_forget(&s);
+        EXPECT_OK(single_submit(&s, 1, 8));
+        is_prompt &= single_sent(&s, 2, RAFT_APPEND_ENTRIES, 0).entry_count > 0;
+        single_acknowledge(&s, 2);
+        for (int k = 0; k <= i % 3; k++) {
+            single_forget(&s);
+            single_wait(&s);
+            s.now_ms++;
+            if (single_sent_count(&s, 2, RAFT_APPEND_ENTRIES) > 0) {
+                single_acknowledge(&s, 2);
+            }
+        }
+    }
+    EXPECT_INT(single_status(&s).role, REPLICA_LEADER);
+    single_close(&s);
+    return is_prompt;
+}
+
+TEST(replica_sending, g17_an_idle_peer_gets_a_new_entry_before_its_next_heartbeat)
+{
+    EXPECT(sends_at_once_beside_a_dead_peer(0));
+    EXPECT(!sends_at_once_beside_a_dead_peer(1U << (unsigned)RAFT_G17));
+}

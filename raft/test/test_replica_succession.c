@@ -197,3 +197,48 @@ TEST(replica_succession, worse_candidates_cause_only_a_few_early_elections)
     EXPECT_UINT(elections, 4);
     single_close(&s);
 }
+
+/* --- a shunned node (rule H4) --- */
+
+/* Node 1 has the first turn after its leader, node 2, and node 3 grants every vote. Returns how
+ * long it takes to lead. */
+static uint64_t time_to_lead(bool is_shunned, bool is_chosen)
+{
+    struct single s;
+    single_open(&s, &(struct single_options){.term = 2, .count = 3});
+    EXPECT_OK(single_step(&s, &(struct event){.type = EVENT_SHUN, .is_shunned = is_shunned}));
+    EXPECT_OK(single_heartbeat(&s, 2, 2, 4, 1, 4));
+    uint64_t since_ms = s.now_ms;
+    if (is_chosen) {
+        struct raft_packet p = {.kind = RAFT_MESSAGE_CORE,
+                                .core = {.type = RAFT_TIMEOUT_NOW, .server_id = 1}};
+        p.core.timeout_now =
+            (struct raft_timeout_now){.term = 2, .last_log_index = 4, .last_log_term = 1};
+        EXPECT_OK(single_packet(&s, 2, &p));
+    }
+    while (single_status(&s).role != REPLICA_LEADER && s.now_ms < since_ms + LIMIT_MS) {
+        struct single_sent asked = single_sent(&s, 3, RAFT_REQUEST_VOTE, 0);
+        single_forget(&s);
+        if (asked.found) {
+            const struct raft_request_vote *v = &asked.packet.core.request_vote;
+            EXPECT_OK(single_vote(&s, 3, v->term, true, v->pre_vote));
+        } else {
+            single_wait(&s);
+        }
+    }
+    uint64_t ms = s.now_ms - since_ms;
+    single_close(&s);
+    return ms;
+}
+
+TEST(replica_succession, a_shunned_node_campaigns_only_after_three_election_timeouts)
+{
+    EXPECT(time_to_lead(false, false) < 2 * ELECTION_MS);
+    EXPECT(time_to_lead(true, false) >= 3 * ELECTION_MS);
+    EXPECT(time_to_lead(true, false) <= 5 * ELECTION_MS);
+}
+
+TEST(replica_succession, a_shunned_node_accepts_a_transfer)
+{
+    EXPECT_UINT(time_to_lead(true, true), 0);
+}
