@@ -41,6 +41,7 @@ cluster_python_test(descriptors operations/descriptors.py)
 cluster_python_test(shared_address operations/shared_address.py)
 cluster_python_test(drill operations/drill.py BUSY)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
+cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)
 cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.

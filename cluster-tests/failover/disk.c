@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Disks that fail while clients write: a sync that says EIO, and one that hangs. The node
- * ends and says why, another one leads, and what the failed sync left in memory never
+/* Disks that fail while clients write: a sync that says EIO, and one that hangs for the disk
+ * timeout. The node ends and says why, another one leads, and what the failed sync left in memory never
  * counts: the lossy disk loses it with the process. And disks that are full. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -36,7 +36,8 @@ static void one_round(struct cluster *c, struct load *l, const struct fault *fau
 
 static void run_rounds(const struct fault *fault, const char *title)
 {
-    struct cluster_options options = {.name = "disk", .founders = 3, .faulty = true};
+    struct cluster_options options = {
+        .name = "disk", .founders = 3, .faulty = true, .flags = {"--disk-timeout=4s"}};
     struct load_options load = {.reads = true};
     struct cluster *c = NULL;
     struct load *l = load_open(&options, &load, &c);

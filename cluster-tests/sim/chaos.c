@@ -6,6 +6,7 @@
  *   - the loss of a synced tail of one log at a time, whatever the other nodes are doing
  *   - a wiped or rolled-back directory, one at a time, while the others are up
  *   - anything on the network
+ *   - in a sick world, the faults of sickness.h
  * No such fault waits for a read replica to be healthy. */
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +15,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "sim/lost_tail.h"
+#include "sim/sickness.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 #include "testkit/fake_disk_damage.h"
@@ -473,6 +475,10 @@ static const struct fault faults[] = {
 
 static void strike(struct world *w)
 {
+    if (w->sick && random_chance(&w->random, 1, 5)) {
+        sickness_strike(w);
+        return;
+    }
     unsigned total = 0;
     for (size_t i = 0; i < sizeof faults / sizeof faults[0]; i++) {
         total += faults[i].weight;
@@ -494,7 +500,7 @@ static void resume_due(struct world *w)
         if (n->full_until_us != 0 && n->full_until_us <= w->now_us) {
             empty_disk(n);
         }
-        if (n->up && n->paused && n->resume_us <= w->now_us) {
+        if (n->up && n->paused && !n->is_throttled && n->resume_us <= w->now_us) {
             n->paused = false;
             fake_net_pause(w->net, n->number, false);
             world_say(w, "%s goes on", n->name);
@@ -520,6 +526,9 @@ void chaos_heal(struct world *w)
 {
     world_say(w, "faults end");
     heal_network(w);
+    if (w->sick) {
+        sickness_heal(w);
+    }
     for (size_t i = 0; i < w->node_count; i++) {
         struct node *n = &w->nodes[i];
         n->slow_until_us = 0;

@@ -7,7 +7,8 @@
  * and --first. --tables runs the SQL clients of shop.c in place of the other transactions,
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
  * adds read replicas to at least three voters. --slow-links delays and limits all links.
- * --ended makes series retire at every chance. */
+ * --ended makes series retire at every chance. --sick plays the episodes of sickness.h, and in
+ * every seventh seed adds its faults to the usual ones. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +16,7 @@
 
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/sickness.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
 
@@ -72,6 +74,8 @@ static void add(struct world_counts *total, const struct world_counts *one)
     total->replica_pauses += one->replica_pauses;
     total->replica_wipes += one->replica_wipes;
     total->replica_snapshots += one->replica_snapshots;
+    total->episodes += one->episodes;
+    total->sick_leader_changes += one->sick_leader_changes;
     total->replica_reads += one->replica_reads;
 }
 
@@ -229,6 +233,8 @@ struct arguments {
     unsigned weaken_state;
     unsigned weaken_sql;
     unsigned weaken_tier;
+    unsigned weaken_health;
+    bool sick;
     bool tier;
     bool tables;
     bool rollups;
@@ -246,30 +252,32 @@ static bool weaken(struct arguments *a, const char *name)
     unsigned of_state = world_weaken_state_named(name);
     unsigned of_sql = world_weaken_sql_named(name);
     unsigned of_tier = tiering_weaken_named(name);
+    unsigned of_health = sickness_weaken_named(name);
+    a->weaken_health |= of_health;
     a->weaken_tier |= of_tier;
     a->weaken |= of_member;
     a->weaken_state |= of_state;
     a->weaken_sql |= of_sql;
-    return MEMBER_CAN_WEAKEN != 0 && (of_member | of_state | of_sql | of_tier) != 0;
+    return MEMBER_CAN_WEAKEN != 0 && (of_member | of_state | of_sql | of_tier | of_health) != 0;
 }
 
 static bool set_flag(struct arguments *a, const char *name)
 {
-    bool is_verbose = strcmp(name, "--verbose") == 0;
-    bool is_tables = strcmp(name, "--tables") == 0;
-    bool is_rollups = strcmp(name, "--rollups") == 0;
-    bool is_tier = strcmp(name, "--tier") == 0;
-    bool is_clocks = strcmp(name, "--clocks") == 0;
-    bool is_slow = strcmp(name, "--slow-links") == 0;
-    a->slow_links |= is_slow;
-    bool is_ended = strcmp(name, "--ended") == 0;
-    a->ended |= is_ended;
-    a->clocks |= is_clocks;
-    a->tier |= is_tier;
-    a->rollups |= is_rollups;
-    a->verbose |= is_verbose;
-    a->tables |= is_tables;
-    return is_verbose || is_tables || is_rollups || is_tier || is_clocks || is_slow || is_ended;
+    const struct {
+        const char *name;
+        bool *value;
+    } flags[] = {
+        {"--verbose", &a->verbose}, {"--tables", &a->tables}, {"--rollups", &a->rollups},
+        {"--tier", &a->tier},       {"--clocks", &a->clocks}, {"--slow-links", &a->slow_links},
+        {"--ended", &a->ended},     {"--sick", &a->sick},
+    };
+    for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
+        if (strcmp(name, flags[i].name) == 0) {
+            *flags[i].value = true;
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool has_possible_size(const struct arguments *a)
@@ -340,9 +348,45 @@ static struct world_options options_of(const struct arguments *a, uint64_t seed)
         .rollups = a->rollups || (a->clocks && seed % 3 != 0),
         .tier = a->tier,
         .weaken_tier = a->weaken_tier,
+        .weaken_health = a->weaken_health,
+        .sick = a->sick,
         .nodes = (size_t)a->nodes,
         .replicas = (size_t)a->replicas,
     };
+}
+
+/* Seven has no factor in common with the other choices that follow from a seed's number. An episode
+ * needs nodes that can tell one slow voter from the others. */
+static bool is_episode(const struct arguments *a, uint64_t seed)
+{
+    bool is_plain = !a->tables && !a->rollups && !a->tier && !a->clocks && !a->slow_links &&
+                    !a->ended && a->replicas == 0 && a->nodes != 2;
+    return a->sick && is_plain && seed % 7 != 0;
+}
+
+static struct world *play(const struct arguments *a, uint64_t seed)
+{
+    struct world_options options = options_of(a, seed);
+    if (is_episode(a, seed)) {
+        options = (struct world_options){.versions = WORLD_NEWEST,
+                                         .seed = seed,
+                                         .weaken = a->weaken,
+                                         .weaken_health = a->weaken_health,
+                                         .verbose = a->verbose,
+                                         .nodes = (size_t)a->nodes,
+                                         .calm = true,
+                                         .sick = true};
+    }
+    struct world *w = world_create(&options);
+    if (options.calm) {
+        char verdict[SICKNESS_VERDICT_SIZE];
+        struct episode episode = sickness_draw(w);
+        if (!sickness_play(w, &episode, verdict)) {
+            world_fail(w, "%s", verdict);
+        }
+    }
+    world_run(w);
+    return w;
 }
 
 int main(int argc, char **argv)
@@ -354,7 +398,7 @@ int main(int argc, char **argv)
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
             "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks] "
-            "[--slow-links] [--ended] [--verbose]\n");
+            "[--slow-links] [--ended] [--sick] [--verbose]\n");
         return 2;
     }
     struct world_counts total = {0};
@@ -363,9 +407,7 @@ int main(int argc, char **argv)
     struct tier_total tier_total = {0};
     uint64_t run = 0;
     for (uint64_t seed = a.first + a.share; seed < a.first + a.seeds; seed += a.shares) {
-        struct world_options options = options_of(&a, seed);
-        struct world *w = world_create(&options);
-        world_run(w);
+        struct world *w = play(&a, seed);
         add(&total, &w->counts);
         add_tier(&tier_total, &w->tier_counts);
         add_shop(&shop_total, &w->shop_counts);
@@ -385,6 +427,10 @@ int main(int argc, char **argv)
     if (a.clocks) {
         (void)printf("clocks: leaps %" PRIu64 " holds %" PRIu64 " accepted %" PRIu64 "\n",
                      total.clock_leaps, total.clock_holds, total.clock_accepts);
+    }
+    if (a.sick) {
+        (void)printf("sick nodes: episodes %" PRIu64 " (changes of leader %" PRIu64 ")\n",
+                     total.episodes, total.sick_leader_changes);
     }
     if (a.ended) {
         (void)printf("ended series: records checked %" PRIu64 " woken %" PRIu64 "\n",

@@ -8,6 +8,9 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
+#include "node/disk/storage_state.h"
+#include "node/member/member_health.h"
+#include "node/member/member_jobs.h"
 #include "node/member/member_weaken.h"
 #include "proto/cluster_version.h"
 #include "sim/tier/tiering.h"
@@ -146,6 +149,9 @@ static void open_member(struct node *n)
         /* With tiering the simulated wall clock runs fast, so clock jump detection is disabled. */
         .weaken = w->weaken | (w->tiering != NULL ? (unsigned)WEAKEN_CLOCK : 0),
         .weaken_state = w->weaken_state,
+        /* Release 0.5.0 and older ones report no health, and exit when their disk stalls. */
+        .weaken_health = w->weaken_health | (n->old_program ? (unsigned)HEALTH_WEAKEN_REPORTS : 0),
+        .disk_timeout_ms = n->old_program ? MEMBER_DISK_STALL_MS : 0,
         .archive_dir = WORLD_ARCHIVE_DIR,
         .cluster_version_new = w->versions == WORLD_NEWEST ? CLUSTER_VERSION_MAX : 0,
         .cluster_version_max = n->old_program ? CLUSTER_VERSION_1 : 0,
@@ -296,6 +302,7 @@ static void end_process(struct node *n)
     memset(n->dial, 0, sizeof n->dial);
     n->up = false;
     n->paused = false;
+    n->is_throttled = false;
     fake_net_pause(w->net, n->number, false);
     fake_net_kill(w->net, n->number, false, w->now_us);
 }
@@ -407,6 +414,12 @@ static uint64_t job_time_us(struct node *n, size_t lane)
     return us;
 }
 
+static uint64_t count_syncs(const struct node *n)
+{
+    return fake_disk_calls_of(n->disk, FAKE_DISK_SYNC) +
+           fake_disk_calls_of(n->disk, FAKE_DISK_SYNC_DIR);
+}
+
 /* Simulates a worker queue. When it is free, it completes its previous jobs and runs all queued
  * jobs, whose results are delivered after a simulated delay. */
 static bool run_lane(struct node *n, size_t lane)
@@ -427,6 +440,7 @@ static bool run_lane(struct node *n, size_t lane)
     }
     n->working[lane] = n->lanes[lane];
     n->lanes[lane] = (struct job_queue){0};
+    uint64_t syncs_before = count_syncs(n);
     for (struct job *job = n->working[lane].first; job != NULL; job = job->next) {
         work_on(job);
     }
@@ -434,6 +448,11 @@ static bool run_lane(struct node *n, size_t lane)
         storage_sync(n->storage);
     }
     n->lane_free_us[lane] = now + job_time_us(n, lane);
+    if (now < n->sync_until_us) {
+        uint64_t us = (count_syncs(n) - syncs_before) * n->sync_us;
+        n->lane_free_us[lane] += us < n->sync_until_us - now ? us : n->sync_until_us - now;
+        n->pulse_us = lane == LANE_LOG ? now + n->sync_us : n->pulse_us;
+    }
     return true;
 }
 
@@ -456,6 +475,28 @@ static void after_stop(struct node *n)
     }
 }
 
+/* When the process is next stopped for the rest of a period; UINT64_MAX: never. */
+static uint64_t throttle_us(const struct node *n)
+{
+    uint64_t now = n->world->now_us;
+    return now >= n->pauses_until_us ? UINT64_MAX
+                                     : now - (now % n->pause_period_us) + (n->pause_period_us / 10);
+}
+
+/* Pauses and resumes the process as a CPU quota does. Returns whether it has resumed. */
+static bool throttle(struct node *n)
+{
+    uint64_t now = n->world->now_us;
+    bool resumes = n->is_throttled && now >= n->resume_us;
+    if (resumes || (!n->paused && now >= throttle_us(n))) {
+        n->paused = !resumes;
+        n->is_throttled = !resumes;
+        n->resume_us = now - (now % n->pause_period_us) + n->pause_period_us;
+        fake_net_pause(n->world->net, n->number, n->paused);
+    }
+    return resumes;
+}
+
 bool node_run(struct node *n)
 {
     struct world *w = n->world;
@@ -466,13 +507,20 @@ bool node_run(struct node *n)
         node_start(n);
         return true;
     }
+    bool any = throttle(n);
     if (n->paused) {
         return false;
     }
     set_clocks(n);
-    bool any = links_run(n);
+    any |= links_run(n);
     for (size_t i = 0; i < WORLD_LANES; i++) {
         any |= run_lane(n, i);
+    }
+    if (w->now_us < n->sync_until_us && w->now_us >= n->pulse_us) {
+        /* The work was done at once, but a real lane shows progress with each slow sync. */
+        n->pulse_us += n->sync_us;
+        n->pulse_us = n->pulse_us < n->lane_free_us[LANE_LOG] ? n->pulse_us : UINT64_MAX;
+        n->storage->pulse++;
     }
     if (member_deadline_ms(n->member) <= now_ms(n)) {
         member_tick(n->member, now_ms(n));
@@ -502,6 +550,7 @@ uint64_t node_next_us(struct node *n)
             at = n->lane_free_us[i];
         }
     }
+    at = throttle_us(n) < at ? throttle_us(n) : at;
     uint64_t links_us = links_next_us(n);
     return links_us < at ? links_us : at;
 }

@@ -23,7 +23,8 @@ enum {
     FAULT_SECONDS = 30, /* minimum fault phase; extended until the seed has done enough */
     FAULT_SECONDS_MAX = 150,
     HEAL_SECONDS = 16,
-    EXTRA_SECONDS = 60, /* a lagging node that makes no progress for this long is stuck */
+    EPISODE_HEAL_SECONDS = 4, /* after one sickness in a calm world */
+    EXTRA_SECONDS = 60,       /* a lagging node that makes no progress for this long is stuck */
     EXTRA_SECONDS_MAX = 600,
     COMMITS_MIN = 1000,
     CRASHES_MIN = 5,
@@ -51,6 +52,9 @@ void world_fail(struct world *w, const char *format, ...)
                   w->shop != NULL ? " --tables" : mode);
     if (w->clock_leaps != NULL) {
         (void)fprintf(stderr, " --clocks --nodes %zu", w->node_count - w->replica_count);
+    }
+    if (w->sick) {
+        (void)fprintf(stderr, " --sick --nodes %zu", w->node_count - w->replica_count);
     }
     if (w->retirer != NULL) {
         (void)fputs(" --ended", stderr);
@@ -163,7 +167,6 @@ unsigned world_weaken_named(const char *name)
         {"majority", WEAKEN_MAJORITY},
         {"clean-stop", WEAKEN_CLEAN_STOP},
         {"answers", WORLD_WEAKEN_ANSWERS},
-        {"hangs", WEAKEN_HANGS},
         {"room", WEAKEN_ROOM},
         {"leader-gone", WEAKEN_LEADER_GONE},
         {"eras", WEAKEN_ERAS},
@@ -269,6 +272,8 @@ struct world *world_create(const struct world_options *options)
     w->random = random_seeded(w->seed * 2654435761U + (options->parent != NULL ? 19 : 17));
     w->verbose = options->verbose;
     w->calm = options->calm;
+    w->sick = options->sick;
+    w->weaken_health = options->weaken_health;
     w->versions = options->versions;
     w->discards = !w->calm && !options->tier && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
@@ -516,7 +521,7 @@ void world_run(struct world *w)
     bool healed = false;
     if (w->calm) {
         w->fault_end_us = w->now_us;
-        w->end_us = w->now_us + HEAL_SECONDS * WORLD_SECOND;
+        w->end_us = w->now_us + (w->sick ? EPISODE_HEAL_SECONDS : HEAL_SECONDS) * WORLD_SECOND;
     }
     for (;;) {
         run_due(w);

@@ -9,6 +9,7 @@
  *   node.c    a directory, and the process on it: lanes, start, crash
  *   links.c   its peer connections
  *   chaos.c   random faults, within what the cluster must survive
+ *   sickness.c slow nodes and links, and the checks of progress meanwhile
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
  *   upgrader.c old and new programs, and the finalization of an upgrade
@@ -105,9 +106,14 @@ struct node {
     struct sql_side *sql; /* state of connection.c; NULL until the process's first SQL connection */
 
     /* The state of injected faults. */
-    uint64_t restart_us;    /* when to restart the node; 0: not scheduled */
-    uint64_t resume_us;     /* when the current pause ends */
-    uint64_t slow_until_us; /* the disk is slow until then */
+    uint64_t restart_us;             /* when to restart the node; 0: not scheduled */
+    uint64_t resume_us;              /* when the current pause ends */
+    uint64_t slow_until_us;          /* the disk is slow until then */
+    uint64_t sync_us, sync_until_us; /* each sync takes so long, until then */
+    uint64_t pulse_us;               /* when the current one ends */
+    /* The process runs for a tenth of each period, until then. */
+    uint64_t pause_period_us, pauses_until_us;
+    bool is_throttled;      /* the current pause is one of those */
     uint64_t full_until_us; /* the disk is nearly full until then; 0: it is not */
     uint64_t applied_index; /* at the last check */
     uint64_t bytes_merged;  /* bytes that this process has rewritten in compactions */
@@ -141,11 +147,13 @@ enum world_versions {
 struct world_options {
     enum world_versions versions;
     uint64_t seed;
-    unsigned weaken;       /* safety rules to disable in every node */
-    unsigned weaken_state; /* rules to disable in the state machine: enum tsdb_weaken */
-    unsigned weaken_sql;   /* rules to disable in SQL sessions: enum sql_weaken */
-    unsigned weaken_tier;  /* rules to disable in tiering: enum tier_weaken */
+    unsigned weaken;        /* safety rules to disable in every node */
+    unsigned weaken_state;  /* rules to disable in the state machine: enum tsdb_weaken */
+    unsigned weaken_sql;    /* rules to disable in SQL sessions: enum sql_weaken */
+    unsigned weaken_tier;   /* rules to disable in tiering: enum tier_weaken */
+    unsigned weaken_health; /* rules to disable for sick nodes: enum health_weaken */
     bool verbose;
+    bool sick;         /* the random faults include those of sickness.h */
     bool calm;         /* no random faults and a reliable network; the test injects its own */
     bool slow_links;   /* links have a long round trip and little bandwidth */
     bool fixed_sizes;  /* do not randomize the sizes of logs, fragments and checkpoint steps */
@@ -174,11 +182,13 @@ struct world {
     uint64_t seed;
     unsigned weaken;
     unsigned weaken_state;
+    unsigned weaken_health;
     struct random random;
     uint64_t now_us;
     uint64_t fault_end_us, end_us;
     bool verbose;
     bool calm;
+    bool sick;
     bool slow_links;
     bool discards;    /* ts.dedup.rule is discard, from before the first write on */
     bool diverges;    /* a test makes a node whose checkpoints differ */

@@ -14,6 +14,7 @@ struct world_counts {
         crossing_snapshots, transactions, transaction_reads, transfers, conflicts, vacuums,
         archive_files, archive_gaps, locked_commits, fenced;
     uint64_t paged_checkpoints;
+    uint64_t episodes, sick_leader_changes;
     uint64_t ended_records, woken_series;
     uint64_t clock_leaps, clock_holds, clock_accepts;
     uint64_t replica_kills, replica_pauses, replica_wipes, replica_snapshots, replica_reads;

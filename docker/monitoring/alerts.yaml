@@ -150,6 +150,14 @@ groups:
           summary: The disk of {{ $labels.instance }} will be full within a day
           description: Enlarge the volume, shorten a retention or delete rows.
 
+      - alert: TidemarkSlowNode
+        expr: tidemark_slow == 1
+        for: 20s
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is slow or stalled ({{ $labels.cause }})"
+          description: Run "tidemark status" to see the delay. See docs/slow-nodes.md.
+
       # The threshold is the bound of a bucket. Inside a bucket, the quantile is only a guess.
       - alert: TidemarkSlowDisk
         # node: none

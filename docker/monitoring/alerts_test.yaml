@@ -177,6 +177,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkSlowDisk", instance="bad"}', value: 1}
 
+  # A node that is slow for a few seconds is no alert.
+  - interval: 10s
+    input_series:
+      - {series: 'tidemark_slow{instance="bad", cause="disk"}', values: 1x12}
+      - {series: 'tidemark_slow{instance="good", cause="disk"}', values: 0x11 1}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="TidemarkSlowNode", instance="bad"}', value: 1}
+
   # New corruption of a log or a part, also if it is found at a start. Old corruption is no alert,
   # even if the scrapes of an hour ago failed.
   - interval: 1m

@@ -53,6 +53,7 @@ struct side {
 /* One direction between two nodes. */
 struct lane {
     bool blocked;
+    struct fake_net_trouble trouble;
     uint64_t busy_us;   /* when the last byte sent so far has entered a limited link */
     uint64_t last_us;   /* the latest arrival time scheduled so far */
     uint64_t floor_us;  /* arrival of the last control packet, which messages cannot overtake */
@@ -221,7 +222,11 @@ static void item_free(struct fake_net *net, struct item *item)
 static void travel(struct fake_net *net, struct item *item)
 {
     struct lane *lane = lane_of(net, item->from, item->to);
-    uint64_t arrival = net->now_us + random_delay(net);
+    uint64_t arrival = net->now_us + random_delay(net) + lane->trouble.delay_us;
+    if (lane->trouble.resends_per_million > 0 &&
+        random_chance(&net->random, lane->trouble.resends_per_million, MILLION)) {
+        arrival += lane->trouble.resend_us;
+    }
     if (net->options.bytes_per_second > 0) {
         lane->busy_us = (lane->busy_us > net->now_us ? lane->busy_us : net->now_us) +
                         (uint64_t)item->size * MILLION / net->options.bytes_per_second;
@@ -631,6 +636,11 @@ void fake_net_block(struct fake_net *net, size_t from, size_t to, bool blocked, 
     }
 }
 
+void fake_net_degrade(struct fake_net *net, size_t from, size_t to, struct fake_net_trouble trouble)
+{
+    lane_of(net, from, to)->trouble = trouble;
+}
+
 void fake_net_partition(struct fake_net *net, const unsigned *group_of_node, uint64_t now_us)
 {
     for (size_t from = 0; from < net->node_count; from++) {
@@ -645,6 +655,9 @@ void fake_net_partition(struct fake_net *net, const unsigned *group_of_node, uin
 
 void fake_net_heal(struct fake_net *net, uint64_t now_us)
 {
+    for (size_t i = 0; i < net->node_count * net->node_count; i++) {
+        net->lanes[i].trouble = (struct fake_net_trouble){0};
+    }
     static const unsigned together[FAKE_NET_NODES_MAX];
     fake_net_partition(net, together, now_us);
 }

@@ -104,9 +104,18 @@ uint64_t fake_net_next_us(const struct fake_net *net);
 
 void fake_net_block(struct fake_net *net, size_t from, size_t to, bool blocked,
                     uint64_t now_us); /* one way */
+/* What one direction suffers in addition. A zeroed struct is a healthy direction. */
+struct fake_net_trouble {
+    uint64_t delay_us;
+    /* As with TCP, a lost packet arrives this much later. With 'fifo' it holds up those behind it. */
+    uint64_t resend_us;
+    uint32_t resends_per_million;
+};
+void fake_net_degrade(struct fake_net *net, size_t from, size_t to,
+                      struct fake_net_trouble trouble);
 /* Nodes of different groups can't reach each other, those of one group can. */
 void fake_net_partition(struct fake_net *net, const unsigned *group_of_node, uint64_t now_us);
-void fake_net_heal(struct fake_net *net, uint64_t now_us); /* opens every direction */
+void fake_net_heal(struct fake_net *net, uint64_t now_us); /* opens and heals every direction */
 
 /* Kills a node's process. Its peers receive the messages that it has already sent and then DOWN,
  * and new connections are refused. With 'host_too', the peers are not notified and attempts time

@@ -314,8 +314,10 @@ static enum err_code lossy_sync(struct file *f, struct err *e)
 {
     struct lossy_file *file = file_of(f);
     struct asked asked = ask(file->lossy);
-    if (asked.hang_ms > 0) {
-        (void)poll(NULL, 0, (int)asked.hang_ms);
+    enum { STEP_MS = 20 };
+    for (uint64_t ms = 0; ms < asked.hang_ms; ms += STEP_MS) {
+        (void)poll(NULL, 0, (int)(asked.hang_ms - ms < STEP_MS ? asked.hang_ms - ms : STEP_MS));
+        asked.hang_ms = ask(file->lossy).hang_ms;
     }
     enter(file->lossy);
     if (asked.eio) {

@@ -12,7 +12,7 @@
  * write and sync:
  *
  *   eio        file syncs fail and persist nothing
- *   hang MS    each file sync is delayed by MS milliseconds
+ *   hang MS    each file sync is delayed by MS milliseconds, or until the fault is removed
  *   room N     only N more bytes can be used, while the file has this content
  *
  * Thread-safe. Calls are serialized, but a hanging sync does not block other calls. */

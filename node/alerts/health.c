@@ -32,7 +32,8 @@ struct health {
     uint32_t urls;          /* a bit for each URL of --notify-health */
     uint32_t webhooks;      /* a bit for each such URL */
     int64_t next_ms;
-    bool is_busy; /* with the figures or the file */
+    bool is_checking; /* the figures are being read */
+    bool is_busy;     /* with the file, which a stalled disk may hold up for long */
     bool is_loaded, is_unsaved;
     bool has_failed; /* to save, which is tried again after the next checks */
     const char *dir;
@@ -207,7 +208,7 @@ static void take_figures(struct figures *f)
     buf_deinit(&text);
     buf_deinit(&labels);
     h->is_unsaved |= h->has_failed;
-    h->is_busy = false;
+    h->is_checking = false;
 }
 
 struct health *health_open(struct alerting *a, const char *data_dir)
@@ -236,16 +237,14 @@ void health_advance(struct health *h)
     h->is_unsaved |= batch.count > 0 && h->urls != 0;
     alert_batch_deinit(&batch);
     buf_deinit(&changes);
-    if (h->is_busy) {
-        return;
-    }
-    if (!h->is_loaded) {
+    if (!h->is_busy && !h->is_loaded) {
         start_file_job(h);
-    } else if (h->is_unsaved) {
+    } else if (!h->is_busy && h->is_unsaved) {
         save(h);
-    } else if (a->monotonic_ms >= h->next_ms) {
+    }
+    if (h->is_loaded && !h->is_checking && a->monotonic_ms >= h->next_ms) {
         h->next_ms = a->monotonic_ms + EVERY_MS / a->speed;
-        h->is_busy = true;
+        h->is_checking = true;
         h->figures = (struct figures){0};
         service_read_figures(a->service, &h->figures, take_figures);
     }
@@ -254,6 +253,7 @@ void health_advance(struct health *h)
 void health_close(struct health *h)
 {
     CHECK(!h->is_busy);
+    CHECK(!h->is_checking);
     for (size_t i = 0; i <= health_check_count; i++) {
         mem_free((void *)h->sets[i].items);
     }

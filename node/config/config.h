@@ -108,6 +108,7 @@ struct config {
     bool recovery_mode_given;
     enum wal_recovery_mode recovery_mode;
     uint64_t recovery_grace_ms; /* UINT64_MAX: forever */
+    uint64_t disk_timeout_ms;   /* UINT64_MAX: forever */
     uint64_t message_size_max;  /* size limit of one client request, in bytes */
     uint64_t drain_limit_ms;    /* how long SIGTERM waits for open requests */
     enum log_level log_level;

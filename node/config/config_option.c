@@ -212,6 +212,10 @@ static const struct config_option options[] = {
      .forever = true, .fallback = "10s",
      .help = "after a power failure, how long the node waits for all other voters before it votes "
              "without them; or forever"},
+    {"disk-timeout", OPTION_DURATION, FIELD(disk_timeout_ms), .min = 2000,
+     .max = 24 * (uint64_t)HOUR_MS, .forever = true, .fallback = "5m",
+     .help = "how long the node waits for a disk that makes no progress before it exits; or "
+             "forever"},
     {"test-small-segments", OPTION_SWITCH, FIELD(test_small_segments), .fallback = "false",
      .help = "lets wal-segment-size go down to 64KiB", .hidden = true},
     {"test-sql-memory", OPTION_SIZE, FIELD(test_sql_memory), .min = LIMIT_MIB,

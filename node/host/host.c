@@ -106,6 +106,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .peer_count = c->peers.count,
         .wal_level = c->wal_level,
         .recovery_grace_ms = c->recovery_grace_ms,
+        .disk_timeout_ms = c->disk_timeout_ms,
         .cluster_version_new =
             c->test_cluster_version != 0 ? (uint32_t)c->test_cluster_version : CLUSTER_VERSION_MAX,
         .pages_all_keys = c->test_paged_keys,

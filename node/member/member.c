@@ -259,7 +259,10 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.scrub_pause_ms = o->scrub_pause_ms;
     m->options.checkpoint_step = o->checkpoint_step;
     m->options.recovery_grace_ms = o->recovery_grace_ms;
+    m->options.disk_timeout_ms =
+        o->disk_timeout_ms != 0 ? o->disk_timeout_ms : MEMBER_DISK_TIMEOUT_MS;
     m->options.weaken = o->weaken;
+    m->options.weaken_health = o->weaken_health;
     m->options.weaken_state = o->weaken_state;
     m->options.weaken_tier = o->weaken_tier;
     m->options.tier = o->tier;
@@ -318,6 +321,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_doubt_tick(m);
         member_contradiction_tick(m);
         member_upgrade_tick(m);
+        member_health_tick(m);
         member_peer_tick(m);
         member_clock_tick(m);
         member_install_tick(m);
@@ -358,6 +362,7 @@ void member_flush(struct member *m, uint64_t now_ms)
     member_propose_batch(m);
     member_forward_flush(m);
     fetch_ahead_flush(m);
+    member_health_flush(m);
 }
 
 static uint64_t earliest(uint64_t a, uint64_t b)
@@ -388,6 +393,7 @@ uint64_t member_deadline_ms(const struct member *m)
         member_is_installing(m) || m->requests.deadline_ms != 0) {
         at = earliest(at, m->jobs.ticked_ms + (m->level != NULL ? 1 : 20));
     }
+    at = earliest(at, member_health_deadline_ms(m));
     at = earliest(at, member_bootstrap_deadline_ms(m));
     at = earliest(at, member_repair_deadline_ms(m));
     at = earliest(at, member_doubt_deadline_ms(m));

@@ -85,6 +85,9 @@ struct member_options {
     /* How long a node whose log may have lost its tail holds back elections (rule A11); UINT64_MAX:
      * forever. */
     uint64_t recovery_grace_ms;
+    /* The node stops if its disk makes no progress for this long (rule H2); 0: five minutes;
+     * UINT64_MAX: never. */
+    uint64_t disk_timeout_ms;
     size_t checkpoint_step; /* bytes of a checkpoint written at a time; 0: 1 MiB */
     uint64_t seed;          /* random seed for election timeouts and delays */
     unsigned weaken; /* safety rules that a test disables (member_weaken.h); 0 in production */
@@ -102,6 +105,7 @@ struct member_options {
     struct member_tier_options tier;
     /* Tiering rules that a test disables in the member and the tsdb: enum tier_weaken. */
     unsigned weaken_tier;
+    unsigned weaken_health; /* rules for sick nodes that a test disables: enum health_weaken */
 };
 
 enum member_state {
@@ -190,6 +194,9 @@ struct member_request {
     struct member_request *prev;
     uint64_t deadline_ms; /* 0: none */
     enum member_commit commit;
+    /* For a read: it fails instead of waiting for a lagging node, because its client can use another
+     * node, or holds locks (rule H5). */
+    bool is_impatient;
     /* The requesting user; without the rights, the leader refuses with ERR_PERMISSION. */
     struct actor actor;
     /* NULL, or the parsed write of the command. The member may take it, and then clears this. */
@@ -319,6 +326,7 @@ struct member_status {
     struct repair_status repair;   /* valid in MEMBER_REPAIRING */
     struct repair_status repaired; /* totals of the log repairs that have ended since startup */
     struct member_clock_faults clock;
+    struct member_sickness sickness;
     struct member_damage damage;
     struct member_snapshot snapshot;
     struct recovery recovery;           /* the recovery at this startup */

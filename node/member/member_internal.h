@@ -43,6 +43,7 @@
 #include "node/member/locks/member_locks.h"
 #include "node/member/member.h"
 #include "node/member/member_durable.h"
+#include "node/member/member_health.h"
 #include "node/member/member_jobs.h"
 #include "node/member/member_peer.h"
 #include "node/member/member_recover.h"
@@ -80,10 +81,12 @@ struct member_config {
     uint64_t series_budget;
     uint64_t scrub_pause_ms;
     uint64_t recovery_grace_ms;
+    uint64_t disk_timeout_ms;
     size_t checkpoint_step;
-    unsigned weaken;       /* safety rules that a test disables (member_weaken.h) */
-    unsigned weaken_state; /* tsdb rules that a test disables: enum tsdb_weaken */
-    unsigned weaken_tier;  /* tiering rules that a test disables: enum tier_weaken */
+    unsigned weaken;        /* safety rules that a test disables (member_weaken.h) */
+    unsigned weaken_state;  /* tsdb rules that a test disables: enum tsdb_weaken */
+    unsigned weaken_tier;   /* tiering rules that a test disables: enum tier_weaken */
+    unsigned weaken_health; /* rules for sick nodes that a test disables: enum health_weaken */
     struct member_tier_options tier;
 };
 
@@ -97,6 +100,7 @@ struct member {
     struct random random;
     char message[400]; /* the status text; see member_set_message() */
     struct member_jobs jobs;
+    struct member_health health;
     struct member_requests requests;
     struct member_peers peers;
     struct member_recovery recovery;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts the jobs in flight and detects a hung disk. */
+/* Counts the jobs in flight and detects a stalled disk. */
 #include "node/member/member_jobs.h"
 
+#include <inttypes.h>
+
 #include "node/member/member_internal.h"
-#include "node/member/member_weaken.h"
 
 static void submit(struct member *m, struct job *job, void (*work)(struct job *),
                    void (*done)(struct job *))
@@ -51,10 +52,21 @@ bool member_job_ended(struct member *m, const struct job *job)
     return !member_is_ending(m);
 }
 
-/* Stops the node if the log lane makes no progress (safety-rules.md H2). The check applies only
- * while the node serves, because startup reads the whole log in one job, and a WAL level change
- * creates segments in one job. Installing a snapshot gets a longer limit. A slow disk with a long
- * queue does not count as hung, since each finished sync is progress. */
+/* Applies only while the node serves, because startup reads the whole log in one job, and a WAL
+ * level change creates segments in one job. A slow disk with a long queue is not stalled, since
+ * each finished sync is progress. The time is that of the last tick, which tells a stalled disk
+ * from a suspended process. */
+uint64_t member_jobs_stalled_ms(const struct member *m)
+{
+    const struct member_jobs *j = &m->jobs;
+    if (j->log_count == 0 || j->ticked_ms < j->log_progress_ms + MEMBER_DISK_STALL_MS ||
+        !member_is_active(m) || member_level_reads_here(m)) {
+        return 0;
+    }
+    uint64_t ms = j->ticked_ms - j->log_progress_ms;
+    return member_install_swaps(m) && ms < MEMBER_SWAP_STALL_MS ? 0 : ms;
+}
+
 static void check_disk(struct member *m)
 {
     unsigned pulse = storage_pulse(m->storage);
@@ -62,23 +74,18 @@ static void check_disk(struct member *m)
         m->jobs.log_pulse = pulse;
         m->jobs.log_progress_ms = m->now_ms;
     }
-    bool serves = member_is_active(m);
-    bool takes_part = serves && !member_level_reads_here(m);
-    unsigned limit_ms = member_install_swaps(m) ? MEMBER_SWAP_HANG_MS : MEMBER_DISK_HANG_MS;
-    if (takes_part && !is_weakened(m->options.weaken, WEAKEN_HANGS) && m->jobs.log_count > 0 &&
-        m->now_ms >= m->jobs.log_progress_ms + limit_ms) {
+    if (member_jobs_stalled_ms(m) >= m->options.disk_timeout_ms) {
         member_fail(m,
-                    "the disk of %s has not finished a write for %u ms: the node cannot know which "
-                    "writes are durable",
-                    storage_dir(m->storage), limit_ms);
+                    "the disk of %s has not finished a write for %" PRIu64
+                    " ms, and --disk-timeout has passed: repair the disk, and start the node again",
+                    storage_dir(m->storage), member_jobs_stalled_ms(m));
     }
 }
 
 void member_jobs_tick(struct member *m)
 {
     if (m->now_ms > m->jobs.ticked_ms + MEMBER_STOPPED_MS) {
-        m->jobs.log_progress_ms =
-            m->now_ms; /* the process was suspended, so restart the hung-disk timer */
+        m->jobs.log_progress_ms = m->now_ms; /* the process was suspended, and not the disk */
     }
     m->jobs.ticked_ms = m->now_ms;
     if (!member_is_ending(m)) {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Submits the member's jobs to the lanes (lane.h) and counts them. The member
  * cannot close while a job is in flight. A log lane that makes no progress
- * means a hung disk (safety-rules.md H2). */
+ * means a stalled disk (safety-rules.md H2). */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_JOBS_H
 
@@ -14,10 +14,11 @@
 
 enum {
     MEMBER_STOPPED_MS = 1500, /* a longer gap between ticks means that the process was suspended */
-    /* The disk counts as hung after this long without progress (safety-rules.md H2). */
-    MEMBER_DISK_HANG_MS = 2000,
-    /* The hung-disk limit while a job resets the log to install a snapshot. */
-    MEMBER_SWAP_HANG_MS = 300000,
+    /* The disk counts as stalled after this long without progress (safety-rules.md H2). */
+    MEMBER_DISK_STALL_MS = 2000,
+    /* The same while a job resets the log to install a snapshot. */
+    MEMBER_SWAP_STALL_MS = 300000,
+    MEMBER_DISK_TIMEOUT_MS = 300000, /* the default of member_options.disk_timeout_ms */
 };
 
 struct member_jobs {
@@ -38,7 +39,9 @@ void member_submit_long(struct member *m, struct job *job, void (*work)(struct j
 /* Every done() callback must call this first. False means that the member is stopping or the disk
  * has failed, and the caller must only free the job. */
 bool member_job_ended(struct member *m, const struct job *job);
-/* Stops the node if its disk hangs. */
+/* Returns for how long the disk has made no progress if it is stalled, and otherwise 0. */
+uint64_t member_jobs_stalled_ms(const struct member *m);
+/* Stops the node if its disk has been stalled for the disk timeout. */
 void member_jobs_tick(struct member *m);
 void member_jobs_open(struct member *m);
 

@@ -1,21 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the table of peers, verifies their hellos (node/cluster/identity.h), and dispatches their
- * messages to the member's other modules. */
+/* Keeps the table of peers, and dispatches their messages to the member's other modules. */
 #include "node/member/member_peer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/version.h"
 #include "node/archive/archive_source.h"
 #include "node/archive/archiver.h"
 #include "node/member/member_internal.h"
-#include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "proto/unpack_budget.h"
-
-enum { HELLO_AGAIN_MS = 1000, TRANSFER_MS = 60000 };
 
 /* Memory that decoding a protobuf message may take in addition to the message's size. */
 enum { UNPACKED_FIXED_SIZE = 64 * LIMIT_KIB };
@@ -51,13 +46,13 @@ uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token
 
 bool member_peer_is_awaited(const struct member *m, const struct peer *p)
 {
-    return p->connected && !member_is_read_replica(m, p->id);
+    return p->connected && !member_is_read_replica(m, p->id) && !member_peer_is_stalled(m, p);
 }
 
 bool member_peer_is_lively(const struct member *m, const struct peer *p)
 {
     enum { SILENT_MS = 4 * MEMBER_PROGRESS_MS };
-    return p->connected && m->now_ms < p->clock_at_ms + SILENT_MS;
+    return p->connected && m->now_ms < p->clock_at_ms + SILENT_MS && !member_peer_is_stalled(m, p);
 }
 
 bool member_peer_connected(const struct member *m, uint64_t id)
@@ -130,337 +125,6 @@ void member_dial(struct member *m)
     m->host.dial(m->host.context, a.items, a.count);
 }
 
-/* --- hellos (identity.h) --- */
-
-uint64_t member_nonce_of(const struct member *m, uint64_t start_counter)
-{
-    uint64_t nonce = 0;
-    (void)hard_state_nonce(member_hard(m), start_counter, &nonce);
-    return nonce;
-}
-
-void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct peer_hello *out)
-{
-    struct identity_self self = {
-        .state = member_hard(m),
-        .peer_address = m->options.peer_address,
-        .client_address = m->options.client_address,
-        .version = TIDEMARK_VERSION,
-    };
-    identity_hello_make(&self, ask_nonce_of, out);
-    out->cluster_version_max = m->options.cluster_version_max;
-}
-
-static void note_peer(struct peer *p, const struct peer_hello *hello)
-{
-    p->counter = hello->start_counter;
-    p->nonce = hello->nonce;
-    p->cluster_id = hello->cluster_id;
-    p->cluster_version_max = identity_version_max(hello);
-    memcpy(p->version, hello->version, sizeof p->version);
-    memcpy(p->name, hello->name, sizeof p->name);
-    memcpy(p->peer_address, hello->peer_address, sizeof p->peer_address);
-    memcpy(p->client_address, hello->client_address, sizeof p->client_address);
-}
-
-static struct identity_view view_of(const struct member *m)
-{
-    return (struct identity_view){member_hard(m), m->peers.nodes.items, m->peers.nodes.count};
-}
-
-/* On the leader, proposes a NodeStart command for a member's new start. Non-members are skipped,
- * because one that never joins would stay in the node list forever. */
-static void propose_start(struct member *m, const struct peer_hello *hello)
-{
-    struct identity_view view = view_of(m);
-    bool member = configuration_find(&m->configuration, hello->directory_id) != NULL;
-    if (!member_is_leader(m) || !m->formed || !member || !identity_is_news(&view, hello)) {
-        return;
-    }
-    Tidemark__Log__V1__NodeStart start;
-    tidemark__log__v1__node_start__init(&start);
-    start.directory_id = hello->directory_id;
-    start.start_counter = hello->start_counter;
-    start.nonce = hello->nonce;
-    start.name = (char *)(uintptr_t)hello->name;
-    start.peer_address = (char *)(uintptr_t)hello->peer_address;
-    start.client_address = (char *)(uintptr_t)hello->client_address;
-    struct buf body = {0};
-    tidemark__log__v1__node_start__pack(
-        &start, buf_extend(&body, tidemark__log__v1__node_start__get_packed_size(&start)));
-    member_propose_own(m, COMMAND_NODE_START, buf_bytes(&body));
-    buf_deinit(&body);
-}
-
-/* Whether this hello was sent before the peer adopted its cluster, although a newer hello has
- * already reported that cluster. */
-static bool is_outdated(const struct peer *p, const struct peer_hello *hello)
-{
-    return p->nonce == hello->nonce && p->cluster_id != 0 && hello->cluster_id == 0;
-}
-
-/* Accepts a hello whose start is durably recorded. The peer's messages may be used from now on. */
-static void accept_hello(struct member *m, uint64_t offer, const struct peer_hello *hello)
-{
-    if (offer != 0) {
-        m->host.accept(m->host.context, offer);
-        return;
-    }
-    struct peer *p = member_peer(m, hello->directory_id);
-    if (p == NULL || is_outdated(p, hello)) {
-        return;
-    }
-    note_peer(p, hello);
-    propose_start(m, hello);
-    if (hello->cluster_id != member_hard(m)->cluster_id) {
-        return; /* no start is stored during bootstrap, so the peer must repeat its hello */
-    }
-    Tidemark__Peer__V1__HelloStored stored;
-    tidemark__peer__v1__hello_stored__init(&stored);
-    stored.start_counter = hello->start_counter;
-    stored.cluster_id = hello->cluster_id;
-    Tidemark__Peer__V1__PeerMessage message;
-    tidemark__peer__v1__peer_message__init(&message);
-    message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED;
-    message.hello_stored = &stored;
-    member_send_message(m, p->id, &message);
-}
-
-struct store_job {
-    struct job job;
-    struct member *member;
-    uint64_t offer; /* the offered link; 0: the hello came on an open link */
-    struct hard_state hard;
-    struct peer_hello hello;
-};
-
-static void work_store(struct job *job)
-{
-    struct store_job *s = (struct store_job *)job;
-    struct err e;
-    if (storage_failed(s->member->storage) == NULL &&
-        storage_put_hard(s->member->storage, &s->hard, &e) != ERR_OK) {
-        (void)storage_fail(s->member->storage, &e);
-    }
-}
-
-static void done_store(struct job *job)
-{
-    struct store_job *s = (struct store_job *)job;
-    struct member *m = s->member;
-    m->peers.stores_out--;
-    if (member_job_ended(m, job)) {
-        accept_hello(m, s->offer, &s->hello);
-    }
-    mem_free(s);
-}
-
-static size_t member_ids(const struct member *m, uint64_t ids[LIMIT_NODES_MAX])
-{
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        ids[i] = m->configuration.servers[i].id;
-    }
-    return m->configuration.count;
-}
-
-/* Writes the current hard state, and accepts the hello once that is durable. */
-static void accept_when_durable(struct member *m, uint64_t offer, const struct peer_hello *hello)
-{
-    struct store_job *s = mem_zalloc(sizeof *s);
-    s->member = m;
-    s->offer = offer;
-    s->hard = *member_hard(m);
-    s->hello = *hello;
-    m->peers.stores_out++;
-    member_submit(m, &s->job, LANE_LOG, work_store, done_store);
-}
-
-static void store_start(struct member *m, uint64_t offer, const struct peer_hello *hello,
-                        const struct identity_judgement *judgement)
-{
-    uint64_t ids[LIMIT_NODES_MAX];
-    size_t count = member_ids(m, ids);
-    struct err e;
-    if (member_store_peer_start(m, judgement, ids, count, &e) != ERR_OK) {
-        log_warn(m->log, "node", "start-not-stored", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
-                 hello->directory_id, e.text, hello->name);
-        return;
-    }
-    accept_when_durable(m, offer, hello);
-}
-
-static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hello *hello,
-                         const struct identity_judgement *judgement)
-{
-    if (log_news_take(&m->news, m->now_ms, hello->directory_id, judgement->text)) {
-        log_warn(m->log, "node", "hello-refused", "peer=%016" PRIx64 " name=%s reason=\"%s\"",
-                 hello->directory_id, hello->name, judgement->text);
-    }
-    if (judgement->verdict == IDENTITY_FOREIGN) {
-        (void)snprintf(m->peers.refused, sizeof m->peers.refused,
-                       "%s; if this node lost its disk, start it with --peers and an empty "
-                       "directory, else remove it from the other cluster ('tidemark node remove') "
-                       "and its address from the --peers of that cluster's nodes",
-                       judgement->text);
-        m->peers.mistaken_ms = m->now_ms;
-        m->peers.refused_ms = m->now_ms;
-    }
-    if (judgement->verdict == IDENTITY_ROLLED_BACK) {
-        /* A rolled-back peer cannot vouch for our start, so stop waiting for it. */
-        member_loader_peer_answered(m, hello->directory_id);
-    }
-    if (offer == 0) {
-        m->host.disconnect(m->host.context, hello->directory_id, judgement->text);
-        return;
-    }
-    struct peer_refusal refusal;
-    identity_refusal_make(hello, judgement, &refusal);
-    m->host.refuse(m->host.context, offer, &refusal);
-}
-
-static void judge(struct member *m, uint64_t offer, const struct peer_hello *hello)
-{
-    struct identity_view view = view_of(m);
-    struct identity_judgement judgement;
-    identity_judge(&view, hello, &judgement);
-    identity_judge_version(storage_cluster_version(m->storage), hello, &judgement);
-    switch (judgement.verdict) {
-    case IDENTITY_ACCEPT:
-    case IDENTITY_BOOTSTRAP:
-        if (m->peers.stores_out > 0) {
-            /* The write in flight may be the one that records this peer's start. */
-            accept_when_durable(m, offer, hello);
-        } else {
-            accept_hello(m, offer, hello);
-        }
-        break;
-    case IDENTITY_STORE:
-        store_start(m, offer, hello, &judgement);
-        break;
-    case IDENTITY_ASK:
-        if (offer != 0) {
-            m->host.ask(m->host.context, offer, judgement.ask_nonce_of);
-        } else {
-            m->host.disconnect(m->host.context, hello->directory_id, judgement.text);
-        }
-        break;
-    case IDENTITY_REMOVED:
-        if (offer != 0) { /* to close an open link would make the removed node rejoin */
-            refuse_hello(m, offer, hello, &judgement);
-        }
-        break;
-    case IDENTITY_UNPROVEN:
-    case IDENTITY_ROLLED_BACK:
-    case IDENTITY_FOREIGN:
-    case IDENTITY_OWN_ID:
-    case IDENTITY_BAD:
-        refuse_hello(m, offer, hello, &judgement);
-        break;
-    }
-}
-
-void member_hello(struct member *m, uint64_t offer, const struct peer_hello *hello)
-{
-    CHECK(offer != 0);
-    if (!member_is_ending(m)) {
-        judge(m, offer, hello);
-    }
-}
-
-/* Transfers leadership when a member demands the nonce of an old start of ours that we no longer
- * keep. The member knows that start only from the log, and can learn a newer one only from the log.
- * It accepts no entries from us, so another leader must send them. */
-static void let_another_vouch(struct member *m, uint64_t peer_id)
-{
-    bool member = configuration_find(&m->configuration, peer_id) != NULL;
-    if (member && member_is_leader(m) && m->now_ms >= m->peers.unproven_ms) {
-        /* Limit the rate of transfers, because the next leader may be refused too. */
-        m->peers.unproven_ms = m->now_ms + TRANSFER_MS;
-        member_leadership_transfer(m);
-    }
-}
-
-void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusal *refusal)
-{
-    if (member_is_ending(m)) {
-        return;
-    }
-    uint64_t voters[LIMIT_NODES_MAX];
-    size_t count = 0;
-    for (size_t i = 0; i < m->configuration.count; i++) {
-        if (m->configuration.servers[i].role == SERVER_VOTER) {
-            voters[count++] = m->configuration.servers[i].id;
-        }
-    }
-    struct identity_standing standing = {
-        .state = member_hard(m),
-        .leader = member_is_leader(m),
-        .linked_to_leader = member_peer_connected(m, m->peers.followed_id),
-        .voters = voters,
-        .voter_count = count,
-    };
-    char text[IDENTITY_TEXT_SIZE];
-    if (identity_judge_refusal(&standing, peer_id, refusal, text) == IDENTITY_GO_ON) {
-        if (log_news_take(&m->news, m->now_ms, peer_id, refusal->reason)) {
-            log_warn(m->log, "node", "refused", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
-                     peer_id, refusal->reason, member_name_of(m, peer_id).text);
-        }
-        (void)snprintf(m->peers.refused, sizeof m->peers.refused, "refused by another node: %s",
-                       refusal->reason);
-        m->peers.refused_ms = m->now_ms;
-        if (refusal->unproven) {
-            let_another_vouch(m, peer_id);
-        }
-        return;
-    }
-    member_give_up_identity(m, text);
-}
-
-/* Resends our hello to each peer until the peer confirms it, because a full send queue drops
- * messages. */
-static void send_hello(struct member *m)
-{
-    struct peer_hello hello;
-    struct buf bytes = {0};
-    for (size_t i = 0; i < m->peers.count; i++) {
-        struct peer *p = &m->peers.items[i];
-        if (!p->connected || p->told || m->now_ms < p->hello_ms) {
-            continue;
-        }
-        p->hello_ms = m->now_ms + HELLO_AGAIN_MS;
-        buf_reset(&bytes);
-        member_make_hello(m, 0, &hello);
-        peer_hello_encode(&hello, &bytes);
-        member_send_bytes(m, p->id, PEER_FIELD_HELLO, buf_bytes(&bytes));
-    }
-    buf_deinit(&bytes);
-}
-
-static void take_stored(struct member *m, uint64_t peer_id,
-                        const Tidemark__Peer__V1__HelloStored *stored)
-{
-    if (stored->start_counter > member_hard(m)->start_counter) {
-        m->host.disconnect(m->host.context, peer_id, "knows a start that was never made");
-        return;
-    }
-    if (member_note_start_stored(m, peer_id, stored->start_counter)) {
-        member_put_hard(m);
-    }
-    struct peer *p = member_peer(m, peer_id);
-    p->told = stored->start_counter == member_hard(m)->start_counter &&
-              stored->cluster_id == member_hard(m)->cluster_id;
-}
-
-void member_hello_changed(struct member *m)
-{
-    m->host.hello_changed(m->host.context);
-    for (size_t i = 0; i < m->peers.count; i++) {
-        m->peers.items[i].told = false;
-        m->peers.items[i].hello_ms = 0;
-    }
-    send_hello(m);
-}
-
 /* --- links --- */
 
 void member_peer_up(struct member *m, const struct peer_hello *hello)
@@ -473,10 +137,11 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
         m->host.disconnect(m->host.context, hello->directory_id, "too many peers");
         return;
     }
-    note_peer(p, hello);
+    member_hello_note(p, hello);
     p->connected = true;
     p->unreachable = false;
     p->response_lost = false;
+    p->health = (struct peer_health){.heard_ms = m->now_ms};
     p->told = false; /* the hand-shake may have carried an older hello */
     p->hello_ms = 0;
     log_info(m->log, "node", "peer-up", "peer=%016" PRIx64 " name=%s", p->id, p->name);
@@ -485,7 +150,7 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     member_bootstrap_peer(m, p->peer_address, true);
     member_repair_peers(m);
     member_send_progress(m); /* before any vote, so that a new leader knows the voters' clocks */
-    propose_start(m, hello);
+    member_hello_propose_start(m, hello);
     member_loader_peer_answered(m, p->id);
     member_raft_try_start(m);
 }
@@ -511,13 +176,22 @@ void member_peer_down(struct member *m, uint64_t peer_id)
 
 /* --- sending --- */
 
+static bool send_encoded(struct member *m, uint64_t peer_id)
+{
+    struct peer *p = member_peer(m, peer_id);
+    if (p != NULL) {
+        p->health.traffic_size += m->peers.send_buf.size;
+    }
+    return m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
+}
+
 void member_send_bytes(struct member *m, uint64_t peer_id, uint32_t field, struct bytes body)
 {
     enum { WIRE_LENGTH_DELIMITED = 2 };
     buf_reset(&m->peers.send_buf);
     buf_put_varint(&m->peers.send_buf, (uint64_t)field << 3 | WIRE_LENGTH_DELIMITED);
     buf_put_blob(&m->peers.send_buf, body);
-    (void)m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
+    (void)send_encoded(m, peer_id);
 }
 
 bool member_send_message(struct member *m, uint64_t peer_id,
@@ -526,7 +200,7 @@ bool member_send_message(struct member *m, uint64_t peer_id,
     size_t size = tidemark__peer__v1__peer_message__get_packed_size(message);
     buf_reset(&m->peers.send_buf);
     tidemark__peer__v1__peer_message__pack(message, buf_extend(&m->peers.send_buf, size));
-    return m->host.send(m->host.context, peer_id, buf_bytes(&m->peers.send_buf));
+    return send_encoded(m, peer_id);
 }
 
 void member_send_question(struct member *m, uint64_t peer_id,
@@ -562,8 +236,11 @@ void member_send_progress(struct member *m)
     message.body_case = TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_PROGRESS;
     message.progress = &progress;
     for (size_t i = 0; i < m->peers.count; i++) {
-        if (m->peers.items[i].connected) {
-            member_send_message(m, m->peers.items[i].id, &message);
+        const struct peer *p = &m->peers.items[i];
+        Tidemark__Peer__V1__Health health;
+        if (p->connected) {
+            progress.health = member_health_put_report(m, p, &health) ? &health : NULL;
+            member_send_message(m, p->id, &message);
         }
     }
 }
@@ -592,9 +269,10 @@ static void end_links_with_lost_responses(struct member *m)
 void member_peer_tick(struct member *m)
 {
     end_links_with_lost_responses(m);
-    send_hello(m);
+    member_hello_send(m);
     if (m->now_ms >= m->peers.progress_ms) {
         m->peers.progress_ms = m->now_ms + MEMBER_PROGRESS_MS;
+        member_health_assess(m);
         member_send_progress(m);
         member_voters_tick(m);
     }
@@ -614,17 +292,6 @@ static void take_raft(struct member *m, uint64_t peer_id, struct bytes body)
     (void)member_raft_step(m, &ev, NULL);
 }
 
-static void take_hello(struct member *m, uint64_t peer_id, struct bytes body)
-{
-    struct peer_hello hello;
-    struct err e;
-    if (peer_hello_decode(body, &hello, &e) != ERR_OK || hello.directory_id != peer_id) {
-        m->host.disconnect(m->host.context, peer_id, "an invalid handshake on an open connection");
-        return;
-    }
-    judge(m, 0, &hello);
-}
-
 static void take_progress(struct member *m, uint64_t peer_id,
                           const Tidemark__Peer__V1__Progress *progress)
 {
@@ -641,6 +308,7 @@ static void take_progress(struct member *m, uint64_t peer_id,
         p->archive_check_term = progress->archive_check_term;
         p->archive_lost_id = progress->archive_lost_id;
         member_erasure_take_progress(m, &p->erasure, progress);
+        member_health_take_report(m, p, progress->health);
     }
 }
 
@@ -672,9 +340,9 @@ static void take_greeting(struct member *m, uint64_t peer_id,
     } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FOUND_ANSWER) {
         member_bootstrap_response(m, data_of(p->found_answer));
     } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO) {
-        take_hello(m, peer_id, data_of(p->hello));
+        member_hello_take(m, peer_id, data_of(p->hello));
     } else if (p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_HELLO_STORED) {
-        take_stored(m, peer_id, p->hello_stored);
+        member_hello_take_stored(m, peer_id, p->hello_stored);
     }
 }
 
@@ -748,6 +416,7 @@ void member_peer_message(struct member *m, uint64_t peer_id, struct bytes messag
     if (member_is_ending(m) || member_peer(m, peer_id) == NULL) {
         return;
     }
+    member_health_heard(m, peer_id, message.size);
     struct unpack_budget budget = {message.size + UNPACKED_FIXED_SIZE};
     ProtobufCAllocator allocator = unpack_budget_allocator(&budget);
     Tidemark__Peer__V1__PeerMessage *p =

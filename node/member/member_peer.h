@@ -13,6 +13,7 @@
 #include "node/cluster/identity.h"
 #include "node/member/checkpoint/member_erasure.h"
 #include "node/member/member.h"
+#include "node/member/member_health.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "tsdb/state/nodes.h"
 
@@ -67,6 +68,7 @@ struct peer {
     /* archive_place_id() of the archive directory that the peer finds lost; 0: none. */
     uint64_t archive_lost_id;
     struct erasure_report erasure;
+    struct peer_health health;
 
     /* For the divergence check; see struct member_divergence. */
     struct hash128 checkpoint_hash; /* hash of the peer's manifest; 0: unknown */
@@ -113,9 +115,10 @@ struct member_peers {
 /* These return the peer with this id, or NULL if it is unknown. */
 struct peer *member_peer(struct member *m, uint64_t id);
 const struct peer *member_peer_find(const struct member *m, uint64_t id);
-/* Whether this node waits for the peer: it is connected, and is not a read replica (rule B6). */
+/* Whether this node waits for the peer: it is connected, is not a read replica (rule B6), and is
+ * not stalled (rule H6). */
 bool member_peer_is_awaited(const struct member *m, const struct peer *p);
-/* Whether the peer is connected and has reported its progress recently. */
+/* Whether the peer is connected, has reported its progress recently, and is not stalled. */
 bool member_peer_is_lively(const struct member *m, const struct peer *p);
 /* Finds or adds the peer. NULL: the table is full. */
 struct peer *member_peer_add(struct member *m, uint64_t id);
@@ -131,8 +134,6 @@ uint64_t member_peer_time_ms(const struct member *m, uint64_t id, uint64_t token
 void member_peer_tick(struct member *m);
 /* Gives the host the addresses to keep links to. */
 void member_dial(struct member *m);
-/* Our hello is outdated. Notifies the host and all connected peers. */
-void member_hello_changed(struct member *m);
 void member_send_progress(struct member *m);
 void member_send_bytes(struct member *m, uint64_t peer_id, uint32_t field, struct bytes body);
 /* False: the message was dropped; see host.send(). */
@@ -142,6 +143,18 @@ void member_send_question(struct member *m, uint64_t peer_id,
                           Tidemark__Peer__V1__FetchQuestion *question);
 /* A response to the peer was dropped. Its link is closed at the next tick. */
 void member_response_lost(struct member *m, uint64_t peer_id);
+
+/* --- member_peer_hello.c --- */
+
+/* Our hello is outdated. Notifies the host and all connected peers. */
+void member_hello_changed(struct member *m);
+void member_hello_send(struct member *m);
+/* These handle a peer's messages on an open link. */
+void member_hello_take(struct member *m, uint64_t peer_id, struct bytes body);
+void member_hello_take_stored(struct member *m, uint64_t peer_id,
+                              const Tidemark__Peer__V1__HelloStored *stored);
+void member_hello_note(struct peer *p, const struct peer_hello *hello);
+void member_hello_propose_start(struct member *m, const struct peer_hello *hello);
 
 /* --- member_peer_voters.c --- */
 

@@ -17,6 +17,14 @@ static struct absent_voter absence_of(const struct member *m, uint64_t id)
     return (struct absent_voter){.id = id, .since_ms = m->now_ms};
 }
 
+static const char *why_absent(const struct member *m, const struct peer *p)
+{
+    if (p == NULL || !p->connected) {
+        return "it is not connected";
+    }
+    return member_peer_is_stalled(m, p) ? "its disk is stalled" : "it does not respond";
+}
+
 /* Returns whether the voter is absent now. */
 static bool watch_voter(const struct member *m, struct absent_voter *v)
 {
@@ -30,8 +38,7 @@ static bool watch_voter(const struct member *m, struct absent_voter *v)
     if (!v->is_reported && m->now_ms >= v->since_ms + GRACE_MS) {
         v->is_reported = true;
         log_warn(m->log, "node", "voter-lost", "name=%s reason=\"%s\"",
-                 member_name_of(m, v->id).text,
-                 p != NULL && p->connected ? "it does not respond" : "it is not connected");
+                 member_name_of(m, v->id).text, why_absent(m, p));
     }
     return true;
 }

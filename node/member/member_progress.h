@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The parts of a member's status (member.h) on repairs, snapshots and clocks. */
+/* The parts of a member's status (member.h) on repairs, snapshots, clocks and slowness. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBER_PROGRESS_H
 #define TIDEMARK_NODE_MEMBER_MEMBER_PROGRESS_H
 
@@ -30,6 +30,26 @@ struct member_clock_faults {
     uint64_t held_ms;   /* size of an untrusted forward jump of the voters' clocks */
     uint64_t future_ms; /* how far the commit time is ahead of the voters' clocks */
     int64_t skew_ms;    /* how far this node's clock is ahead of the voters' clocks */
+};
+
+enum slow_cause {
+    SLOW_CPU,
+    SLOW_DISK,
+    SLOW_APPLY,
+    SLOW_CHECKPOINT,
+    SLOW_NETWORK,
+    SLOW_CAUSE_COUNT,
+};
+
+/* Returns a lower-case word, for the log and the metrics. */
+const char *slow_cause_name(enum slow_cause cause);
+
+/* This node's verdict on itself. member_health.h defines the terms. */
+struct member_sickness {
+    bool is_slow, is_lagging, is_stalled;
+    enum slow_cause cause; /* this and the delay are valid if the node is slow or stalled */
+    uint64_t delay_ms;
+    uint64_t handover_count; /* how often it has begun to give up the leadership for that */
 };
 
 #endif

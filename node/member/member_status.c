@@ -153,6 +153,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     if (member_is_installing(m) && !refused) {
         member_snapshot_message(m, dst, size);
     }
+    if (dst[0] == '\0' && member_jobs_stalled_ms(m) > 0) {
+        member_health_message(m, dst, size);
+    }
     if (dst[0] == '\0') {
         put_no_leader(m, dst, size);
     }
@@ -176,6 +179,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
     if (dst[0] == '\0') {
         member_tier_message(m, dst, size);
+    }
+    if (dst[0] == '\0') {
+        member_health_message(m, dst, size);
     }
     member_clock_message(m, dst, size);
     if (member_fsync_is_off(m)) {
@@ -210,6 +216,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->losses = m->proposer.losses.total;
     s->reads = m->reads.served;
     s->clock = m->clock.faults;
+    s->sickness = member_sickness(m);
     s->damage = m->damage;
     s->recovery = m->recovery.progress;
     s->recovery_view = recovery_look(&m->recovery.progress, m->now_ms);

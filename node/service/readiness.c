@@ -13,7 +13,7 @@ void readiness_judge(const struct member_status *s, bool draining, struct readin
     struct readiness_check *leader = &out->checks[0];
     struct readiness_check *applied = &out->checks[1];
     struct readiness_check *drained = &out->checks[2];
-    bool current = lag <= READINESS_LAG_MAX && !s->stalled;
+    bool current = lag <= READINESS_LAG_MAX && !s->stalled && !s->sickness.is_lagging;
     *out = (struct readiness){.checks = {{.name = "leader", .passed = s->healthy},
                                          {.name = "applied", .passed = current && !s->in_doubt},
                                          {.name = "draining", .passed = !draining}}};
@@ -26,7 +26,7 @@ void readiness_judge(const struct member_status *s, bool draining, struct readin
                        "%" PRIu64 " committed changes are not applied%s", lag,
                        s->stalled ? ", and this node makes no progress" : "");
         size_t used = strlen(applied->why);
-        if (s->stalled && s->message[0] != '\0') {
+        if ((s->stalled || s->sickness.is_lagging) && s->message[0] != '\0') {
             (void)snprintf(applied->why + used, sizeof applied->why - used, ": %s", s->message);
         }
     } else if (s->in_doubt) {
@@ -43,7 +43,8 @@ bool readiness_is_healthy(const struct member_status *s, bool draining)
 {
     struct readiness r;
     readiness_judge(s, draining, &r);
-    return r.ready && !s->disk_full && !s->contradicted;
+    return r.ready && !s->disk_full && !s->contradicted && !s->sickness.is_slow &&
+           !s->sickness.is_stalled;
 }
 
 void readiness_put_checks(const struct readiness *r, struct buf *out)

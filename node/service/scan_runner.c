@@ -610,6 +610,7 @@ void scan_runner_start(struct scan_runner *r, struct scan_task *t, const struct 
     }
     t->call.asked = true;
     t->call.request.done = done_read_barrier;
+    t->call.request.is_impatient = true;
     member_read(t->call.member, stale, index_min, &t->call.request);
 }
 

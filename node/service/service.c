@@ -230,8 +230,9 @@ void service_tick(struct service *s)
     write_account_tick(s->account, io_monotonic_us(s->io));
     struct member_status status = service_member_status(s);
     scan_runner_tick(&s->scans, s->member);
+    service_figures_tick(s, status.sickness);
     if (s->server != NULL && !s->draining) {
-        set_health(s, status.healthy);
+        set_health(s, status.healthy && !status.sickness.is_lagging);
         grpc_health_set(s->health, "tidemark.raft",
                         status.healthy && status.state == MEMBER_RUNNING);
     }

@@ -63,6 +63,29 @@ struct log_figures {
     uint64_t segment_size;
 };
 
+/* A request for the statistics of the logs, the process and the disk. The caller embeds it as the
+ * first field of its own struct. */
+struct figures {
+    struct service *service;
+    struct log_figures logs[2]; /* indexed by enum storage_log */
+    struct process_stats process;
+    uint64_t disk_free; /* free bytes; also 0 if unknown */
+    void (*done)(struct figures *f);
+    uint64_t asked_us;
+    uint64_t job_number; /* of the first job that began after the request */
+    STAILQ_ENTRY(figures) entry;
+};
+
+/* Runs one job at a time on the log lane, for all requests. */
+struct figures_reader {
+    struct job job;
+    bool is_reading;
+    uint64_t job_count;
+    struct figures reading; /* belongs to the job */
+    struct figures last;
+    STAILQ_HEAD(, figures) requests; /* oldest first */
+};
+
 enum { SERVICE_DESCRIPTIONS_MAX = 16384 };
 
 /* State shared by all metrics ingest requests (node/ingest/metric_request.h). */
@@ -128,6 +151,7 @@ struct service {
     uint64_t policy_warning_next_us;
     struct metric_intake intake;
     struct service_pause *pauses;
+    struct figures_reader figures;
     size_t core_count;
     bool hides_metrics_names; /* /metrics names no table, view or slot */
     bool hashing;             /* a state hash is being computed */
@@ -141,17 +165,6 @@ struct service {
     unsigned draining_count; /* gRPC servers that have not drained yet */
     void (*drained)(void *context);
     void *drained_context;
-};
-
-/* A job that collects log, process and disk statistics on the log lane. The caller embeds it as the
- * first field of its own struct. */
-struct figures {
-    struct job job;
-    struct service *service;
-    struct log_figures logs[2]; /* indexed by enum storage_log */
-    struct process_stats process;
-    uint64_t disk_free; /* free bytes; also 0 if unknown */
-    void (*done)(struct figures *f);
 };
 
 /* The values of tidemark.v1.Role. */
@@ -246,8 +259,10 @@ bool service_take_view_retention(struct service *s, struct grpc_call *grpc, stru
 /* Ends the WatchSettings streams, which would never end by themselves. */
 void service_end_watches(struct service *s);
 
-/* Collects the statistics into 'f'. 'done' is then called on the loop, and must free 'f'. */
+/* Collects the statistics into 'f'. 'done' is then called on the loop, and must free 'f'. If the log
+ * lane does not answer in time, 'f' gets the last statistics. */
 void service_read_figures(struct service *s, struct figures *f, void (*done)(struct figures *f));
+void service_figures_tick(struct service *s, struct member_sickness sickness);
 /* Appends all metrics that 'reader' may see, as GET /metrics returns them. */
 void service_put_metrics(const struct figures *f, struct actor reader, struct buf *out);
 enum service_role service_role_of(const struct member *m, const struct member_status *s);

@@ -55,6 +55,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 struct node_values {
     uint64_t rows_expired, rows_future, tags_dropped;
     uint64_t healthy, has_leader, draining, stalled, contradiction;
+    uint64_t lagging, disk_stalled, handovers;
     uint64_t read_replica, voters_unreachable, read_replicas_unreachable;
     uint64_t clock_held_us, clock_behind_us, clock_skew_us;
     uint64_t disk_full, disk_free;
@@ -85,6 +86,15 @@ static const struct metric node_metrics[] = {
      "1: this follower stores nothing although its leader has committed more, or waits for the "
      "object store.",
      OF(stalled), false},
+    {"tidemark_lagging", METRICS_GAUGE,
+     "1: this node is so much slower than its peers that it sends its clients away.", OF(lagging),
+     false},
+    {"tidemark_disk_stalled", METRICS_GAUGE, "1: the disk has not finished a write for 2 s.",
+     OF(disk_stalled), false},
+    {"tidemark_sick_handovers_total", METRICS_COUNTER,
+     "How often this node has begun to give up the leadership, because it was slow, stalled or "
+     "cut off from a voter.",
+     OF(handovers), false},
     {"tidemark_contradiction", METRICS_GAUGE,
      "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
      OF(contradiction), false},
@@ -182,6 +192,9 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .read_replica = member_is_read_replica(f->service->member, s->directory_id),
         .draining = draining,
         .stalled = s->stalled,
+        .lagging = s->sickness.is_lagging,
+        .disk_stalled = s->sickness.is_stalled,
+        .handovers = s->sickness.handover_count,
         .contradiction = s->contradicted,
         .clock_held_us = s->clock.held_ms * 1000,
         .clock_behind_us = s->clock.future_ms * 1000,
@@ -235,6 +248,19 @@ static void put_role(struct buf *out, enum service_role role)
     metrics_text_family(out, name, METRICS_GAUGE, "1 for the current role of this node.");
     for (size_t i = ROLE_FOLLOWER; i < COUNT(roles); i++) {
         metrics_text_uint(out, name, (struct metrics_label){"role", roles[i]}, role == i);
+    }
+}
+
+static void put_slowness(struct buf *out, struct member_sickness s)
+{
+    static const char name[] = "tidemark_slow";
+    metrics_text_family(out, name, METRICS_GAUGE,
+                        "1 for the cause that makes this node far slower than its peers, or stalls "
+                        "it.");
+    for (unsigned i = 0; i < SLOW_CAUSE_COUNT; i++) {
+        metrics_text_uint(out, name,
+                          (struct metrics_label){"cause", slow_cause_name((enum slow_cause)i)},
+                          (s.is_slow || s.is_stalled) && s.cause == i);
     }
 }
 
@@ -671,6 +697,7 @@ void service_put_metrics(const struct figures *f, struct actor reader, struct bu
     put_info(out, &status);
     put_role(out, service_role_of(s->member, &status));
     put_node(out, f, &status);
+    put_slowness(out, status.sickness);
     put_logs(out, f);
     put_outer(out, s, &f->process);
     if (s->put_host_metrics != NULL) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Collects the statistics of the logs, the process and the disk for status and metrics. It runs
  * as a job on the log lane, which owns the logs. */
+#include <string.h>
+
 #include "node/service/service_internal.h"
 
 /* Counts the corrupt log entries that need repair. One that the checkpoint covers and whose term is
@@ -48,20 +50,69 @@ static void work(struct job *job)
     }
 }
 
+static void answer_first(struct service *s)
+{
+    struct figures *f = STAILQ_FIRST(&s->figures.requests);
+    STAILQ_REMOVE_HEAD(&s->figures.requests, entry);
+    memcpy(f->logs, s->figures.last.logs, sizeof f->logs);
+    f->process = s->figures.last.process;
+    f->disk_free = s->figures.last.disk_free;
+    f->done(f);
+}
+
+static void start_job(struct service *s);
+
 static void done(struct job *job)
 {
-    struct figures *f = job->context;
-    f->done(f);
+    struct service *s = ((struct figures *)job->context)->service;
+    struct figures_reader *r = &s->figures;
+    r->last = r->reading;
+    while (!STAILQ_EMPTY(&r->requests) && STAILQ_FIRST(&r->requests)->job_number <= r->job_count) {
+        answer_first(s);
+    }
+    r->is_reading = false;
+    if (!STAILQ_EMPTY(&r->requests)) {
+        start_job(s);
+    }
+}
+
+static void start_job(struct service *s)
+{
+    struct figures_reader *r = &s->figures;
+    CHECK(!r->is_reading);
+    r->is_reading = true;
+    r->job_count++;
+    r->reading.service = s;
+    r->job = (struct job){.lane = LANE_LOG, .work = work, .done = done, .context = &r->reading};
+    const struct member_host *host = member_host(s->member);
+    host->submit(host->context, &r->job);
 }
 
 void service_read_figures(struct service *s, struct figures *f, void (*then)(struct figures *f))
 {
+    struct figures_reader *r = &s->figures;
     f->service = s;
     f->done = then;
-    f->job.lane = LANE_LOG;
-    f->job.work = work;
-    f->job.done = done;
-    f->job.context = f;
-    const struct member_host *host = member_host(s->member);
-    host->submit(host->context, &f->job);
+    f->asked_us = io_monotonic_us(s->io);
+    f->job_number = r->job_count + 1;
+    if (STAILQ_EMPTY(&r->requests)) {
+        STAILQ_INIT(&r->requests);
+    }
+    STAILQ_INSERT_TAIL(&r->requests, f, entry);
+    if (!r->is_reading) {
+        start_job(s);
+    }
+}
+
+/* A sick disk is when the status is needed most. */
+void service_figures_tick(struct service *s, struct member_sickness sickness)
+{
+    enum { WAIT_US = 1000000, SICK_WAIT_US = 200000 }; /* a peer waits two seconds for a status */
+    struct figures_reader *r = &s->figures;
+    uint64_t wait_us = sickness.is_slow || sickness.is_stalled ? SICK_WAIT_US : WAIT_US;
+    uint64_t now_us = io_monotonic_us(s->io);
+    while (!STAILQ_EMPTY(&r->requests) &&
+           STAILQ_FIRST(&r->requests)->asked_us + wait_us <= now_us) {
+        answer_first(s);
+    }
 }

@@ -158,6 +158,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .cache_size_max = s->options.cache_size,
         .checkpoint_step = s->options.checkpoint_step,
         .weaken = s->options.weaken,
+        .disk_timeout_ms = s->options.disk_timeout_ms,
         .archive_dir = s->options.archive_dir,
         .archive_stores = s->options.archive_stores,
         .tier = s->options.tier,

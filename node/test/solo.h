@@ -20,6 +20,7 @@ struct solo_options {
     size_t cache_size;            /* of applied entries in memory; 0: as in production */
     size_t checkpoint_step;       /* bytes of a checkpoint written at a time; 0: as in production */
     unsigned weaken;              /* node/member/member_weaken.h */
+    uint64_t disk_timeout_ms;     /* 0: as in production */
     const char *archive_dir;      /* NULL: none */
     const struct object_stores *archive_stores; /* if that is a URL */
     struct member_tier_options tier;

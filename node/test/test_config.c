@@ -135,6 +135,7 @@ static const struct sample samples[] = {
     {"console", {"off", "on", "off"}, false},
     {"metrics-names", {"off", "on", "off"}, false},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
+    {"disk-timeout", {"10s", "20s", "30s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
     {"drain-limit", {"1s", "2s", "3s"}, false},
     {"archive-dir", {"a", "b", "c"}, false},
@@ -716,6 +717,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "wal-segment-size = 16MiB          # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
                "recovery-grace = 10s              # default\n"
+               "disk-timeout = 5m                 # default\n"
                "config = t.toml                   # flag --config\n");
     buf_deinit(&out);
     fixture_close(f);

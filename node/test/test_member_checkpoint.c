@@ -498,7 +498,7 @@ static unsigned write_until_segments(struct solo *s, unsigned segments)
 /* The third segment ends with the next few writes. */
 static void open_before_change(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 1});
+    solo_open(s, (struct solo_options){.wal_level = 1, .disk_timeout_ms = 2000});
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "1h"));
     (void)write_until_segments(s, 2);
@@ -534,7 +534,7 @@ TEST(member_checkpoint, a_slow_disk_that_works_is_not_taken_for_one_that_hangs)
     solo_close(&s);
 }
 
-TEST(member_checkpoint, one_sync_that_takes_too_long_ends_the_node)
+TEST(member_checkpoint, one_sync_that_outlasts_the_disk_timeout_ends_the_node)
 {
     struct solo s;
     open_before_change(&s);

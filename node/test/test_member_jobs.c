@@ -1,19 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Telling a hung disk from a slow one. */
+#include "node/member/member_jobs.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
 
-enum { ROWS = 20, DISK_HANG_MS = 2100 };
+enum { ROWS = 20, DISK_HANG_MS = 2100, TIMEOUT_MS = 10000 };
 
-/* Without it the node would go on promising what its disk no longer takes. */
-TEST(member_jobs, a_disk_that_hangs_ends_the_node_with_the_reason)
+TEST(member_jobs, a_disk_that_hangs_for_the_disk_timeout_ends_the_node_with_the_reason)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1});
+    solo_open(&s, (struct solo_options){.wal_level = 1, .disk_timeout_ms = TIMEOUT_MS});
     solo_fill(&s, ROWS);
     s.hold[LANE_LOG] = true;
     EXPECT_ERR(solo_write(&s, 500), ERR_DEADLINE);
     solo_run(&s, DISK_HANG_MS);
+    EXPECT(member_state(s.member) == MEMBER_STANDALONE);
+    solo_run(&s, TIMEOUT_MS - DISK_HANG_MS);
     EXPECT(member_state(s.member) == MEMBER_STOPPING);
     EXPECT(!s.stopped); /* its job is still out */
     s.hold[LANE_LOG] = false;
@@ -33,7 +35,7 @@ TEST(member_jobs, a_disk_that_works_through_a_long_queue_is_not_taken_for_one_th
     struct solo_ask asks[SYNCS] = {0};
     struct job_queue worked = {0};
     struct job *job;
-    solo_open(&s, (struct solo_options){.wal_level = 1});
+    solo_open(&s, (struct solo_options){.wal_level = 1, .disk_timeout_ms = MEMBER_DISK_STALL_MS});
     solo_fill(&s, ROWS);
     s.hold[LANE_LOG] = true;
     for (size_t i = 0; i < SYNCS; i++) {
@@ -60,7 +62,7 @@ TEST(member_jobs, a_disk_that_works_through_a_long_queue_is_not_taken_for_one_th
 TEST(member_jobs, a_process_that_was_stopped_does_not_blame_its_disk)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1});
+    solo_open(&s, (struct solo_options){.wal_level = 1, .disk_timeout_ms = MEMBER_DISK_STALL_MS});
     solo_fill(&s, ROWS);
     s.hold[LANE_LOG] = true;
     EXPECT_ERR(solo_write(&s, 500), ERR_DEADLINE);

@@ -725,6 +725,7 @@ TEST(member_snapshot, a_term_that_rises_while_the_log_waits_for_room_stays)
 
 static void expect_hang_seen(struct scene *s, uint64_t after_ms)
 {
+    s->taker.member->options.disk_timeout_ms = MEMBER_DISK_STALL_MS;
     solo_run(&s->taker, after_ms - 100);
     EXPECT(member_state(s->taker.member) == MEMBER_RUNNING);
     solo_run(&s->taker, 200);
@@ -741,7 +742,7 @@ TEST(member_snapshot, a_disk_that_hangs_is_noticed_while_scans_keep_it_from_its_
     EXPECT(is_taken(&s));
     s.taker.hold[LANE_LOG] = true;
     member_put_control(s.taker.member);
-    expect_hang_seen(&s, MEMBER_DISK_HANG_MS);
+    expect_hang_seen(&s, MEMBER_DISK_STALL_MS);
     member_view_closed(s.taker.member);
     solo_run(&s.taker, 100);
     EXPECT_CONTAINS(s.taker.reason, "has not finished a write for 2000 ms");
@@ -760,7 +761,7 @@ TEST(member_snapshot, a_disk_may_take_longer_while_it_is_put_in_place_but_not_fo
     EXPECT(is_taken(&s));
     s.taker.hold[LANE_LOG] = true;
     member_view_closed(s.taker.member);
-    expect_hang_seen(&s, MEMBER_SWAP_HANG_MS);
+    expect_hang_seen(&s, MEMBER_SWAP_STALL_MS);
     solo_run(&s.taker, 100);
     EXPECT_CONTAINS(s.taker.reason, "has not finished a write for 300000 ms");
     solo_end(&s.taker);

@@ -105,3 +105,18 @@ TEST(readiness, a_contradiction_makes_a_node_unhealthy_but_leaves_it_ready)
     readiness_judge(&s, false, &r);
     EXPECT(r.ready && !readiness_is_healthy(&s, false));
 }
+
+TEST(readiness, a_slow_or_stalled_node_is_unhealthy_and_only_a_lagging_one_is_not_ready)
+{
+    struct readiness r;
+    struct member_status s = status_of(true, 5, 3);
+    (void)memcpy(s.message, "check its disk", 15);
+    for (unsigned i = 0; i < 2; i++) {
+        s.sickness = (struct member_sickness){.is_slow = i == 0, .is_stalled = i == 1};
+        readiness_judge(&s, false, &r);
+        EXPECT(r.ready && !readiness_is_healthy(&s, false));
+    }
+    s.sickness.is_lagging = true;
+    readiness_judge(&s, false, &r);
+    EXPECT_STR(readiness_why(&r), "2 committed changes are not applied: check its disk");
+}

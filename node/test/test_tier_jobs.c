@@ -11,8 +11,9 @@ TEST(tier_jobs, a_hanging_store_stops_neither_writes_nor_checkpoints_nor_a_stop)
     t.solo.hold[LANE_TIER] = true;
     case_add_part(&t);
     member_tier_now(t.solo.member, solo_request(&ask));
-    solo_run(&t.solo, 5 * MEMBER_DISK_HANG_MS);
+    solo_run(&t.solo, 5 * MEMBER_DISK_STALL_MS);
     REQUIRE(t.solo.lanes[LANE_TIER].first != NULL);
+    EXPECT(!member_status(t.solo.member).sickness.is_stalled);
     EXPECT_OK(solo_write(&t.solo, 1000));
     case_checkpoint(&t);
 

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "node/member/member_health.h"
 #include "node/member/member_weaken.h"
 #include "node/test/weaken_skip.h"
 #include "sim/test/change_case.h"
@@ -611,7 +612,7 @@ TEST(safety_rules, h1_a_repair_waits_for_room)
 static uint64_t gap_when_hung(uint64_t seed, unsigned weaken)
 {
     enum { HANG_MS = 10000 };
-    struct world *w = open_scene(&(struct world_options){.seed = seed, .weaken = weaken});
+    struct world *w = open_scene(&(struct world_options){.seed = seed, .weaken_health = weaken});
     struct node *others[2];
     struct node *a = wait_for_leader(w, others);
     a->lane_free_us[LANE_LOG] = w->now_us + HANG_MS * WORLD_MS;
@@ -635,7 +636,7 @@ TEST(safety_rules, h2_a_leader_whose_disk_hangs_is_replaced)
     for (uint64_t seed = 1; seed <= SCENES; seed++) {
         test_context("seed %" PRIu64, seed);
         uint64_t with = gap_when_hung(seed, 0);
-        uint64_t without = gap_when_hung(seed, WEAKEN_HANGS);
+        uint64_t without = gap_when_hung(seed, HEALTH_WEAKEN_STEP_DOWN | HEALTH_WEAKEN_HANDOVER);
         (void)printf("(%" PRIu64 " / %" PRIu64 " ms) ", with, without);
         EXPECT(with <= 4000);
         EXPECT(without >= 8000);

@@ -297,6 +297,7 @@ void member_raft_announce(struct member *m, uint64_t peer_id, uint64_t index)
 void member_peer_arriving(struct member *m, uint64_t peer_id)
 {
     const struct peer *p = member_peer_find(m, peer_id);
+    member_health_heard(m, peer_id, 0);
     if (p != NULL && m->replica != NULL && !member_is_ending(m)) {
         struct event ev = {.type = EVENT_ARRIVING, .id = peer_id, .peer_clock_ms = p->clock_ms};
         (void)member_raft_step(m, &ev, NULL);

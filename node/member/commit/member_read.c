@@ -131,17 +131,27 @@ void member_read_failed(struct member *m, const struct action *a)
     }
 }
 
-void member_reads_fail_above(struct member *m, uint64_t index, const char *why)
+static void fail_waiting(struct member *m, uint64_t index, bool only_impatient, const char *why)
 {
     struct member_request *r = m->reads.waiting.first;
     while (r != NULL) {
         struct member_request *next = r->next;
-        if (r->index > index) {
+        if (r->index > index && (r->is_impatient || !only_impatient)) {
             request_list_remove(&m->reads.waiting, r);
             member_reply_error(r, ERR_UNAVAILABLE, "%s", why);
         }
         r = next;
     }
+}
+
+void member_reads_fail_above(struct member *m, uint64_t index, const char *why)
+{
+    fail_waiting(m, index, false, why);
+}
+
+void member_reads_fail_impatient(struct member *m, const char *why)
+{
+    fail_waiting(m, m->applied_index, true, why);
 }
 
 /* --- readers that must not see what a power failure would undo --- */

@@ -34,5 +34,7 @@ void member_read_ready(struct member *m, const struct action *a);
 void member_read_failed(struct member *m, const struct action *a);
 /* Fails the waiting reads whose index is above 'index'. */
 void member_reads_fail_above(struct member *m, uint64_t index, const char *why);
+/* Fails the reads that wait for an entry and have set is_impatient. */
+void member_reads_fail_impatient(struct member *m, const char *why);
 
 #endif

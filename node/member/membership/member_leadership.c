@@ -11,32 +11,59 @@
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 
+/* The merits of a successor. Each outweighs all lower ones, and those outweigh its reach. */
+enum { UNSHUNNED = 1U << 8, READY = 1U << 9, HEARD = 1U << 10, FIT = UNSHUNNED | READY | HEARD };
+
+_Static_assert((int)LIMIT_NODES_MAX < (int)UNSHUNNED, "the reach fits below the merits");
+
+/* Returns false if the node cannot take over at all. */
+static bool rate(const struct member *m, uint64_t id, unsigned *rating, uint64_t *match)
+{
+    const struct peer *p = member_peer_find(m, id);
+    uint64_t silent_ms = 0;
+    if (p == NULL || !p->connected || member_peer_is_stalled(m, p) || !member_is_leader(m) ||
+        !configuration_is_voter(&m->configuration, id) ||
+        !replica_peer(m->replica, id, match, &silent_ms)) {
+        return false;
+    }
+    /* Free disk space counts only for a voter that has nearly caught up, because the cluster waits
+     * while the successor catches up. */
+    bool near = *match + MEMBER_TRAILING_ENTRIES >= replica_status(m->replica).last_index;
+    *rating = (silent_ms < m->settings.election_ms ? HEARD : 0U) |
+              (near && !p->disk_full ? READY : 0U) | (p->health.is_shunned ? 0U : UNSHUNNED) |
+              (p->health.voters_reached % UNSHUNNED);
+    return true;
+}
+
 uint64_t member_leadership_successor(const struct member *m)
 {
     uint64_t best = 0;
     uint64_t best_match = 0;
-    unsigned best_fit = 0;
-    for (size_t i = 0; member_is_leader(m) && i < m->configuration.count; i++) {
-        const struct server *s = &m->configuration.servers[i];
+    unsigned best_rating = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        uint64_t id = m->configuration.servers[i].id;
         uint64_t match = 0;
-        uint64_t silent_ms = 0;
-        if (s->role != SERVER_VOTER || s->id == member_hard(m)->directory_id ||
-            !member_peer_connected(m, s->id) ||
-            !replica_peer(m->replica, s->id, &match, &silent_ms)) {
-            continue;
-        }
-        /* Free disk space counts only for a voter that has nearly caught up, because the cluster
-         * waits while the successor catches up. */
-        bool near = match + MEMBER_TRAILING_ENTRIES >= replica_status(m->replica).last_index;
-        unsigned heard = silent_ms < m->settings.election_ms ? 2 : 0;
-        unsigned fit = heard + (near && !member_peer_find(m, s->id)->disk_full ? 1 : 0);
-        if (best == 0 || fit > best_fit || (fit == best_fit && match > best_match)) {
-            best = s->id;
+        unsigned rating = 0;
+        if (rate(m, id, &rating, &match) &&
+            (best == 0 || rating > best_rating || (rating == best_rating && match > best_match))) {
+            best = id;
             best_match = match;
-            best_fit = fit;
+            best_rating = rating;
         }
     }
     return best;
+}
+
+bool member_leadership_is_fit(const struct member *m, uint64_t id)
+{
+    uint64_t match = 0;
+    unsigned rating = 0;
+    return rate(m, id, &rating, &match) && (rating & FIT) == FIT;
+}
+
+bool member_leadership_is_moving(const struct member *m)
+{
+    return m->replica != NULL && replica_status(m->replica).transferee != 0;
 }
 
 void member_leadership_transfer(struct member *m)

@@ -26,9 +26,12 @@ const char *member_why_no_leader(const struct member *m);
  * or else the reason why none is. */
 const char *member_why_not_here(const struct member *m, const char *text);
 
-/* The connected voter that can lead soonest. One with disk space and nearly all
- * of our log is preferred, then the one with most of the log. 0: there is none,
- * or we do not lead. */
+/* Whether the voter responds, has disk space and nearly all of our log, and is not shunned. */
+bool member_leadership_is_fit(const struct member *m, uint64_t id);
+/* Whether this node leads, and a transfer is under way. */
+bool member_leadership_is_moving(const struct member *m);
+/* The connected voter that can lead best. A fit one is preferred, then one that reaches more voters,
+ * then the one with most of the log. 0: all are absent or stalled, or we do not lead. */
 uint64_t member_leadership_successor(const struct member *m);
 /* Starts a transfer to the successor, if there is one. May be called
  * repeatedly. */

@@ -58,7 +58,9 @@ static bool is_same_name(const char *a, const char *b)
 
 bool member_manage_is_here(const struct member *m, uint64_t id)
 {
-    return id == member_hard(m)->directory_id || member_peer_connected(m, id);
+    const struct peer *p = member_peer_find(m, id);
+    return id == member_hard(m)->directory_id ||
+           (p != NULL && p->connected && !member_peer_is_stalled(m, p));
 }
 
 /* Whether the node is disconnected and has been silent for an election timeout, during which this

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rules H2 to H6. Each episode passes with its rule, and fails in the stated way without it. */
+#include <inttypes.h>
+
+#include "node/member/member_health.h"
+#include "node/member/membership/member_leadership.h"
+#include "node/test/weaken_skip.h"
+#include "sim/sickness.h"
+#include "sim/test/scene_case.h"
+#include "testkit/test.h"
+
+enum { SEEDS = TEST_SANITIZED ? 1 : 2, LENGTH_MS = 8000 };
+
+static void play(uint64_t seed, unsigned weaken, struct episode e,
+                 char verdict[SICKNESS_VERDICT_SIZE])
+{
+    struct world *w = world_create(&(struct world_options){.versions = WORLD_NEWEST,
+                                                           .seed = seed,
+                                                           .weaken_health = weaken,
+                                                           .calm = true,
+                                                           .sick = true});
+    e.length_ms = e.length_ms != 0 ? e.length_ms : LENGTH_MS;
+    if (sickness_play(w, &e, verdict)) {
+        world_run(w);
+    }
+    world_destroy(w);
+}
+
+/* 'base' is disabled in both runs. */
+static void expect_rule_needed(unsigned base, unsigned rule, struct episode e, const char *failure)
+{
+    char verdict[SICKNESS_VERDICT_SIZE];
+    for (uint64_t seed = 1; seed <= SEEDS && !weaken_skip(); seed++) {
+        test_context("seed %" PRIu64, seed);
+        play(seed, base, e, verdict);
+        EXPECT_STR(verdict, "");
+        play(seed, base | rule, e, verdict);
+        EXPECT_CONTAINS(verdict, failure);
+    }
+}
+
+/* Without reports, as beside nodes of release 0.5.0, no transfer begins. */
+TEST(sickness, h2_a_stalled_leader_steps_down)
+{
+    expect_rule_needed(HEALTH_WEAKEN_REPORTS, HEALTH_WEAKEN_STEP_DOWN,
+                       (struct episode){.kind = SICK_LOG_STALL}, "waits for over a second");
+}
+
+TEST(sickness, h2_a_stall_of_all_disks_keeps_the_leader)
+{
+    expect_rule_needed(
+        0, HEALTH_WEAKEN_COMPARISON,
+        (struct episode){.kind = SICK_SLOW_SYNCS, .victim = SICK_ALL_DISKS, .ms = 2900},
+        "the leader has ");
+}
+
+TEST(sickness, h3_a_leader_with_a_slow_disk_hands_over)
+{
+    expect_rule_needed(0, HEALTH_WEAKEN_HANDOVER,
+                       (struct episode){.kind = SICK_SLOW_SYNCS, .ms = 1500},
+                       "waits for over a second");
+}
+
+TEST(sickness, h3_a_leader_with_little_cpu_time_hands_over)
+{
+    expect_rule_needed(0, HEALTH_WEAKEN_HANDOVER, (struct episode){.kind = SICK_PAUSES, .ms = 100},
+                       "writes were quick");
+}
+
+TEST(sickness, h3_a_leader_with_slow_links_hands_over)
+{
+    expect_rule_needed(0, HEALTH_WEAKEN_HANDOVER,
+                       (struct episode){.kind = SICK_SLOW_LINKS, .ms = 100}, "writes were quick");
+}
+
+TEST(sickness, h3_a_leader_that_reaches_one_follower_hands_over)
+{
+    expect_rule_needed(0, HEALTH_WEAKEN_REACH, (struct episode){.kind = SICK_ONE_WAY},
+                       "waits for over a second");
+}
+
+TEST(sickness, h3_one_interval_makes_a_shared_stall_look_local)
+{
+    expect_rule_needed(0, HEALTH_WEAKEN_PATIENCE,
+                       (struct episode){.kind = SICK_LOG_STALL, .victim = SICK_ALL_DISKS},
+                       "the leader has ");
+}
+
+TEST(sickness, h4_a_load_that_slows_every_leader_moves_the_leadership_twice)
+{
+    expect_rule_needed(
+        0, HEALTH_WEAKEN_SHUNNING,
+        (struct episode){
+            .kind = SICK_SLOW_SYNCS, .victim = SICK_ANY_LEADER, .ms = 150, .length_ms = 20000},
+        "the leader has changed");
+}
+
+TEST(sickness, h5_a_lagging_follower_keeps_no_lock)
+{
+    expect_rule_needed(
+        0, HEALTH_WEAKEN_LAGGING,
+        (struct episode){.kind = SICK_SLOW_SYNCS, .victim = SICK_FOLLOWER, .ms = 1500},
+        "an update at");
+}
+
+static bool chooses_stalled_successor(unsigned weaken)
+{
+    struct world *w = open_scene(&(struct world_options){.seed = 1, .weaken_health = weaken});
+    struct node *others[2];
+    struct node *first = wait_for_leader(w, others);
+    stop_clients(w);
+    wait_for_rest(w);
+    uint64_t id = member_leadership_successor(first->member);
+    struct node *sick = member_status(others[0]->member).directory_id == id ? others[0] : others[1];
+    sick->lane_free_us[LANE_LOG] = UINT64_MAX;
+    for (uint64_t since_us = w->now_us; !member_status(sick->member).sickness.is_stalled;) {
+        run_step(w, since_us, 10 * WORLD_MS);
+    }
+    world_run_for(w, WORLD_SECOND); /* two reports */
+    pause_node(sick == others[0] ? others[1] : others[0], true);
+    world_run_for(w, WORLD_SECOND);
+    bool chooses = member_leadership_successor(first->member) == id;
+    EXPECT(leader(w) == first);
+    world_destroy(w);
+    return chooses;
+}
+
+TEST(sickness, h6_a_stalled_voter_is_no_successor)
+{
+    if (!weaken_skip()) {
+        EXPECT(!chooses_stalled_successor(0));
+        EXPECT(chooses_stalled_successor(HEALTH_WEAKEN_ABSENCE));
+    }
+}
+
+/* Nobody writes, so only the leader's own entry can show that the other disks work. */
+TEST(sickness, a_stalled_leader_of_an_idle_cluster_is_replaced)
+{
+    struct world *w = open_scene(&(struct world_options){.seed = 1});
+    struct node *others[2];
+    struct node *first = wait_for_leader(w, others);
+    stop_clients(w);
+    wait_for_rest(w);
+    world_run_for(w, 10 * WORLD_SECOND); /* past the last checkpoint */
+    first->lane_free_us[LANE_LOG] = UINT64_MAX;
+    for (uint64_t since_us = w->now_us; leader(w) == NULL || leader(w) == first;) {
+        run_step(w, since_us, 10 * WORLD_MS);
+    }
+    EXPECT_CONTAINS(member_status(first->member).message, "is stalled");
+    sickness_heal(w);
+    world_run(w);
+    EXPECT_UINT(w->counts.fail_stops, 0);
+    world_destroy(w);
+}
