@@ -188,6 +188,12 @@ const char *sql_session_setting(struct sql_session *s, const char *name)
         return sql_transaction_is_read_only(s->transaction) || sql_session_follow_node(s) ? "on"
                                                                                           : "off";
     }
+    if (s->confined_access != NULL && strcasecmp(name, "session_authorization") == 0) {
+        return s->settings.user;
+    }
+    if (s->confined_access != NULL && strcasecmp(name, "is_superuser") == 0) {
+        return "off";
+    }
     if (strcasecmp(name, "transaction_isolation") == 0) {
         return sql_transaction_isolation(s->transaction);
     }

@@ -7,8 +7,9 @@
 
 void sql_session_follow_rights(struct sql_session *s)
 {
-    struct access *newer =
-        s->backend.access != NULL ? s->backend.access(s->backend.self, s->access) : NULL;
+    struct access *newer = s->backend.access != NULL && s->confined_access == NULL
+                               ? s->backend.access(s->backend.self, s->access)
+                               : NULL;
     if (newer == NULL) {
         return;
     }

@@ -103,6 +103,7 @@ struct sql_session {
     struct sql_client client;
     struct sql_activity *activity;
     struct access *access; /* a reference to the users and rights; NULL if the backend has none */
+    struct access *confined_access; /* owned; NULL: it is not confined (sql_confinement.h) */
     struct sql_locks *locks;
     struct sql_transaction *transaction;
     struct sql_lone_statement lone;

@@ -87,5 +87,5 @@ void sql_account_failure(struct sql_session *s, const struct sql_parsed *parsed,
 
 bool sql_account_may_see(const struct sql_session *s, const struct write_entry *entry)
 {
-    return s->access == NULL || loss_account_may_see(s->access, s->backend.actor, entry);
+    return s->access == NULL || loss_account_may_see(s->settings.access, s->settings.actor, entry);
 }
