@@ -22,6 +22,7 @@ struct promql_result {
     struct bytes text;      /* the value of a string result */
     struct sql_list series; /* of struct promql_series, none of them empty; a scalar has one */
     struct sql_list notes[PROMQL_LEVEL_COUNT]; /* warning and info messages, as C strings */
+    const char *omission; /* a warning which says that expired samples are missing, or NULL */
 };
 
 /* The result lives in the arena. */
@@ -34,7 +35,8 @@ struct promql_evaluator {
     const struct promql_request *request;
     /* Maps each message to its position in the query text. */
     struct promql_map notes[PROMQL_LEVEL_COUNT];
-    bool is_ordered; /* a function has chosen the order of series */
+    const char *omission; /* as in the result */
+    bool is_ordered;      /* a function has chosen the order of series */
     /* A selector whose series have already been looked up; may be NULL. */
     const struct promql_node *selected;
     struct sql_list stored; /* struct promql_stored: the series that 'selected' matches */

@@ -264,6 +264,7 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
     if (result.type == PROMQL_MATRIX || !e.is_ordered) {
         promql_series_sort(result.series);
     }
+    result.omission = e.omission;
     result.notes[PROMQL_WARNING] = list_notes(&e, PROMQL_WARNING);
     result.notes[PROMQL_INFO] = list_notes(&e, PROMQL_INFO);
     promql_check(a->context);

@@ -56,6 +56,15 @@ static bool takes_spans(const struct slider *s, bool has_histograms)
     return s->node->type == PROMQL_VECTOR || (f != NULL && promql_takes_spans(f, has_histograms));
 }
 
+static void warn_of_omission(const struct slider *s, const char *text)
+{
+    struct promql_evaluator *e = s->task->evaluator;
+    promql_note(s->task, PROMQL_WARNING, s->node, "%s", text);
+    if (e->omission == NULL) {
+        e->omission = sql_string(e->notes[PROMQL_WARNING].arena, bytes_str(text));
+    }
+}
+
 static void warn_of_resolution(const struct slider *s, const char *name)
 {
     struct sql_arena *a = s->task->arena;
@@ -69,7 +78,7 @@ static void warn_of_resolution(const struct slider *s, const char *name)
             is_estimated |= source->is_estimated && !s->has_seen_only_ends;
         }
         if (source->is_incomplete) {
-            promql_note(s->task, PROMQL_WARNING, s->node, PROMQL_LACKS_LAST);
+            warn_of_omission(s, PROMQL_LACKS_LAST);
         }
     }
     if (is_estimated) {
@@ -89,13 +98,15 @@ static void warn_of_history(const struct slider *s)
     const char *name = t->node->function != NULL ? t->node->function->name : "a range selector";
     warn_of_resolution(s, name);
     if (s->has_seen_histograms && s->history.views.lacks_histograms) {
-        promql_note(t, PROMQL_WARNING, s->node, PROMQL_LACKS_HISTOGRAMS);
+        warn_of_omission(s, PROMQL_LACKS_HISTOGRAMS);
     }
     if (s->has_seen_only_ends) {
-        promql_note(t, PROMQL_WARNING, s->node,
-                    "%s sees only the first and last sample of each bucket for expired times, so "
-                    "its result may be wrong or missing",
-                    name);
+        warn_of_omission(
+            s, sql_printf(
+                   t->arena,
+                   "%s sees only the first and last sample of each bucket for expired times, so "
+                   "its result may be wrong or missing",
+                   name));
     }
 }
 
@@ -221,7 +232,7 @@ static struct promql_period begin_history(struct slider *s, struct promql_period
         s->history.interpolates = t->node->function->over == promql_over_change;
     }
     for (uint32_t i = 0; i < views.warnings.count; i++) {
-        promql_note(t, PROMQL_WARNING, s->node, "%s", (const char *)views.warnings.items[i]);
+        warn_of_omission(s, views.warnings.items[i]);
     }
     return promql_widen(period, &views);
 }
