@@ -16,6 +16,7 @@ class Alerts(Console):
         chat = self.enterContext(Receiver())
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, flags=[f"--webhook=chat={chat.url}"]))
         self.nodes.write_lines("iot", f"room,device={HOSTILE} heat=90\nroom,device=b heat=20")
+        self.nodes.write_lines("iot", f"room,device={HOSTILE} heat=20 {int(time.time()) + 10**7}")
         messages.write(self.nodes.https[0], "iot", [messages.Series(
             {"__name__": "heat", "device": HOSTILE}, [(int(time.time() - 60) * 1000, 90)])]).check()
         for name, card, fragment in (

@@ -128,6 +128,15 @@ export function valuesQuery(view, tag, text) {
 ${whereClause([...sinceEver(view.table), ...conditions, `${quoteName(tag)} IS NOT NULL`])} GROUP BY 1 ORDER BY 1 LIMIT 50`;
 }
 
+// A row from a clock that is far ahead would stay the newest one. A time without a zone may be local, and so up to 14 hours ahead.
+function untilNow({ time, unit }) {
+  const name = quoteName(time.name);
+  if (unit) {
+    return `${name} <= (extract(epoch FROM now()) * ${Math.round(1000 / unit)})::int8`;
+  }
+  return `${name} <= now()${hasZone(time.type) ? '' : " + interval '14 hours'"}`;
+}
+
 // The subject of alert_form.js, or null. The alert watches the newest value of each series.
 export function alertOf(view) {
   const { table, value } = view;
@@ -138,7 +147,7 @@ export function alertOf(view) {
   const last = `last(${quoteName(value)}, ${quoteName(table.time.name)})`;
   const queryOf = comparison => [
     `SELECT ${[...tags.map(tag => `${quoteName(tag)}::text`), `${last} AS value`].join(', ')} FROM ${tableName(table)}`,
-    whereClause([...tagConditions(view), `${quoteName(value)} IS NOT NULL`]),
+    whereClause([...tagConditions(view), ...sinceEver(table), untilNow(table), `${quoteName(value)} IS NOT NULL`]),
     `${tags.length > 0 ? `GROUP BY ${nameList(tags)} ` : ''}HAVING ${last} ${comparison}`,
   ].join('\n');
   return { database: table.database, name: `${table.name}_${value}`, queryOf };
