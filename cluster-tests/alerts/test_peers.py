@@ -22,7 +22,8 @@ RULES = pathlib.Path(__file__).with_name("rules.yml")
 
 def transitions(receiver):
     """The labels and annotations of the alerts that have fired and resolved."""
-    return {json.dumps([a["labels"] | {"tidemark_database": ""}, a["annotations"]], sort_keys=True)
+    own = {"tidemark_database": "", "tidemark_cluster": ""}
+    return {json.dumps([a["labels"] | own, a["annotations"]], sort_keys=True)
             for body in list(receiver.bodies) for a in body
             if seconds_of(a["endsAt"]) < time.time()}
 

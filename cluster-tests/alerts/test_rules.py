@@ -73,7 +73,6 @@ class Statements(AlertCase):
                 ("AS SELECT n FROM d.u", "only its own database"),
                 ("AS SELECT test_receiver('chat')", "changes something"),
                 ("AS SELECT generate_series(1, 2) AS value", "same labels"),
-                ("AS SELECT generate_series(1, 1001) AS n", "more than 1000 alerts"),
                 ("AS SELECT repeat('x', 20000) AS n", "shorten them"),
                 ("AS PROMQL 'up[5m]'", "instant vector")):
             self.refused(f"CREATE ALERT a {text}", part)

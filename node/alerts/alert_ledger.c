@@ -2,9 +2,11 @@
 /* Moves alerts through their phases, and tracks which are stored and delivered. */
 #include "node/alerts/alert_ledger.h"
 
+#include <stdlib.h>
+
 #include "base/hash.h"
 
-enum { VERSION = 1 };
+enum { VERSION = 1, ORIGIN_KEY = 1 };
 
 static const bool may_move[ALERT_GONE + 1][ALERT_GONE + 1] = {
     [ALERT_PENDING] = {[ALERT_FIRING] = true, [ALERT_GONE] = true},
@@ -67,6 +69,7 @@ static void move(struct alert_ledger *l, struct alert *a, enum alert_phase to, i
         return;
     }
     *total_of(l, a) += size_of(a);
+    l->has_moves = true;
     if (to == ALERT_FIRING) {
         a->fired_ms = now_ms;
     } else {
@@ -105,7 +108,7 @@ static void address(const struct alert_ledger *l, struct alert *a, uint32_t urls
     a->lacks_receiver = unknown.size > 0;
 }
 
-static bool is_known_to_all(const struct alert_ledger *l, const struct alert *a)
+bool alert_is_delivered(const struct alert_ledger *l, const struct alert *a)
 {
     for (size_t i = 0; i < l->receivers->count; i++) {
         if ((a->urls & 1U << i) != 0 && a->deliveries[i].phase < a->phase) {
@@ -115,9 +118,40 @@ static bool is_known_to_all(const struct alert_ledger *l, const struct alert *a)
     return !a->lacks_receiver;
 }
 
+/* A repeat would end the alert of another sender that has the same labels. */
+bool alert_repeats_end(const struct alert_ledger *l, const struct alert *a, size_t url,
+                       int64_t now_ms)
+{
+    return a->phase == ALERT_RESOLVED && a->origin.id != 0 && !a->origin.is_shared &&
+           !l->receivers->urls[url].is_webhook &&
+           (a->urls & ~a->superseded_urls & 1U << url) != 0 &&
+           now_ms - a->missing_ms < ALERT_END_REPEAT_MS;
+}
+
+/* Returns the position of the first alert whose labels do not sort before these. */
+static size_t place_of(const struct alert_set *set, struct bytes labels)
+{
+    size_t low = 0;
+    for (size_t high = set->count; low < high;) {
+        size_t middle = low + ((high - low) / 2);
+        if (bytes_compare(set->items[middle]->labels, labels) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+const struct alert *alert_set_find(const struct alert_set *set, struct bytes labels)
+{
+    size_t at = place_of(set, labels);
+    return at < set->count && bytes_equal(set->items[at]->labels, labels) ? set->items[at] : NULL;
+}
+
 void alert_ledger_init(struct alert_ledger *l, const struct receivers *receivers)
 {
-    *l = (struct alert_ledger){.receivers = receivers};
+    *l = (struct alert_ledger){.receivers = receivers, .speed = 1};
     TAILQ_INIT(&l->alerts);
     TAILQ_INIT(&l->changes);
 }
@@ -154,6 +188,11 @@ void alert_encode(const struct alert_ledger *l, const struct alert *a, struct bu
     buf_put_str(out, a->receivers);
     buf_put_blob(out, a->labels);
     buf_put_blob(out, a->annotations);
+    if (a->origin.id != 0) {
+        buf_put_u64(out, ORIGIN_KEY);
+        buf_put_u8(out, a->origin.is_shared ? 1 : 0);
+        buf_put_u64(out, a->origin.id);
+    }
     for (size_t i = 0; i < l->receivers->count; i++) {
         if ((a->urls & 1U << i) != 0) {
             buf_put_u64(out, l->receivers->urls[i].key);
@@ -173,6 +212,11 @@ static enum alert_phase read_phase(struct cursor *in)
 static void read_delivery(const struct alert_ledger *l, struct cursor *in, struct alert *a)
 {
     uint64_t key = cursor_u64(in);
+    if (key == ORIGIN_KEY) {
+        a->origin.is_shared = cursor_u8(in) != 0;
+        a->origin.id = cursor_u64(in);
+        return;
+    }
     struct alert_delivery d = {.phase = read_phase(in)};
     d.time_ms = (int64_t)cursor_u64(in);
     for (size_t i = 0; i < l->receivers->count; i++) {
@@ -216,10 +260,7 @@ static struct alert *decode(const struct alert_ledger *l, struct bytes encoded)
 /* An older alert with equal labels ends. Its end was in a batch that was not stored. */
 static void adopt(struct alert_ledger *l, struct alert_set *set, struct alert *a, int64_t now_ms)
 {
-    size_t at = set->count;
-    while (at > 0 && bytes_compare(set->items[at - 1]->labels, a->labels) >= 0) {
-        at--;
-    }
+    size_t at = place_of(set, a->labels);
     if (at < set->count && bytes_equal(set->items[at]->labels, a->labels)) {
         move(l, set->items[at], end_of(set->items[at]), now_ms);
     } else {
@@ -251,6 +292,7 @@ bool alert_ledger_load(struct alert_ledger *l, struct bytes stored, int64_t now_
         }
     }
     l->release_count++;
+    l->has_moves = true;
     return is_intact;
 }
 
@@ -267,6 +309,50 @@ bool alert_ledger_fits(const struct alert_ledger *l, const struct alert_set *set
     return after == 0 ||
            (after <= before && l->active_size <= 2 * (size_t)ALERTS_ACTIVE_SIZE_MAX) ||
            l->active_size - before + after <= ALERTS_ACTIVE_SIZE_MAX;
+}
+
+/* What the new alerts of a result may still take. */
+struct room {
+    const struct alert_set *set;
+    size_t count, size;
+};
+
+static size_t size_of_sighting(const struct sighting *s)
+{
+    return sizeof(struct alert) + s->labels.size + s->detail.size;
+}
+
+static bool take_room(void *room, const struct sighting *s)
+{
+    struct room *r = room;
+    if (alert_set_find(r->set, s->labels) != NULL) {
+        return true;
+    }
+    if (r->count == 0 || r->size < size_of_sighting(s)) {
+        return false;
+    }
+    r->count--;
+    r->size -= size_of_sighting(s);
+    return true;
+}
+
+size_t alert_ledger_trim(const struct alert_ledger *l, const struct alert_set *set,
+                         struct sightings *seen, bool is_partial, size_t count_max)
+{
+    size_t count = is_partial ? set->count : 0;
+    size_t size = l->active_size;
+    for (size_t i = 0; !is_partial && i < set->count; i++) {
+        size -= set->items[i]->missing_ms == 0 ? size_of(set->items[i]) : 0;
+    }
+    for (size_t i = 0; !is_partial && i < seen->count; i++) {
+        if (alert_set_find(set, seen->items[i].labels) != NULL) {
+            count++;
+            size += size_of_sighting(&seen->items[i]);
+        }
+    }
+    struct room room = {set, count < count_max ? count_max - count : 0,
+                        size < ALERTS_ACTIVE_SIZE_MAX ? ALERTS_ACTIVE_SIZE_MAX - size : 0};
+    return sightings_filter(seen, take_room, &room);
 }
 
 static void announce_and_move(struct alert_ledger *l, struct alert *a,
@@ -304,6 +390,7 @@ static struct alert *see(struct alert_ledger *l, struct alert *a, const struct a
     a->value = s->value;
     a->every_ms = source->every_ms;
     if (a->phase == ALERT_PENDING && now_ms - a->since_ms >= source->for_ms) {
+        a->origin = source->origin;
         announce_and_move(l, a, source, ALERT_FIRING, now_ms);
     }
     return a;
@@ -342,7 +429,7 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
         struct alert *a = order <= 0 ? set->items[i++] : NULL;
         if (order >= 0) {
             next.items[next.count++] = see(l, a, source, &seen->items[k++], now_ms);
-        } else if (miss(l, a, source, now_ms)) {
+        } else if (source->is_partial || miss(l, a, source, now_ms)) {
             next.items[next.count++] = a;
         }
     }
@@ -350,22 +437,90 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
     *set = next;
 }
 
-void alert_ledger_sweep(struct alert_ledger *l, int64_t now_ms)
+/* --- resolved alerts --- */
+
+static int compare_labels(const void *first, const void *second)
+{
+    return bytes_compare((*(struct alert *const *)first)->labels,
+                         (*(struct alert *const *)second)->labels);
+}
+
+static void supersede(struct alert_ledger *l, struct alert *ended, const struct alert *firing)
+{
+    ended->superseded_urls |= firing->urls;
+    for (size_t i = 0; ended->source != firing->source && i < l->receivers->count; i++) {
+        if (!l->receivers->urls[i].is_webhook && (ended->urls & firing->urls & 1U << i) != 0 &&
+            ended->deliveries[i].phase != ALERT_RESOLVED) {
+            ended->deliveries[i].phase = ALERT_RESOLVED;
+            mark_changed(l, ended);
+        }
+    }
+}
+
+void alert_ledger_supersede(struct alert_ledger *l)
+{
+    struct alert_set firing = {0};
+    size_t capacity = 0;
+    if (!l->has_moves || l->resolved_size == 0) {
+        return;
+    }
+    l->has_moves = false;
+    for (struct alert *a = TAILQ_FIRST(&l->alerts); a != NULL; a = TAILQ_NEXT(a, entry)) {
+        if (a->phase == ALERT_FIRING) {
+            firing.items = (struct alert **)mem_grow((void *)firing.items, &capacity,
+                                                     firing.count + 1, sizeof(void *));
+            firing.items[firing.count++] = a;
+        }
+    }
+    if (firing.count == 0) {
+        return;
+    }
+    qsort((void *)firing.items, firing.count, sizeof(void *), compare_labels);
+    for (struct alert *a = TAILQ_FIRST(&l->alerts); a != NULL; a = TAILQ_NEXT(a, entry)) {
+        for (size_t i = a->phase == ALERT_RESOLVED ? place_of(&firing, a->labels) : firing.count;
+             i < firing.count && bytes_equal(firing.items[i]->labels, a->labels); i++) {
+            if (firing.items[i]->origin.id == a->origin.id) {
+                supersede(l, a, firing.items[i]);
+            }
+        }
+    }
+    mem_free((void *)firing.items);
+}
+
+static bool repeats_any_end(const struct alert_ledger *l, const struct alert *a, int64_t now_ms)
+{
+    bool repeats = false;
+    for (size_t i = 0; i < l->receivers->count; i++) {
+        repeats |= alert_repeats_end(l, a, i, now_ms);
+    }
+    return repeats;
+}
+
+static void remove_resolved(struct alert_ledger *l, bool delivered, int64_t now_ms)
 {
     for (struct alert *a = TAILQ_FIRST(&l->alerts), *next; a != NULL && l->resolved_size > 0;
          a = next) {
         next = TAILQ_NEXT(a, entry);
-        if (a->phase != ALERT_RESOLVED) {
+        if (a->phase != ALERT_RESOLVED || alert_is_delivered(l, a) != delivered) {
             continue;
         }
-        bool is_delivered = is_known_to_all(l, a);
-        if (is_delivered || now_ms - a->missing_ms > ALERT_RETRY_MS ||
-            l->resolved_size > ALERTS_RESOLVED_SIZE_MAX) {
-            l->dropped_count += is_delivered ? 0 : 1;
+        bool is_over =
+            delivered ? !repeats_any_end(l, a, now_ms) : now_ms - a->missing_ms > ALERT_RETRY_MS;
+        if (is_over || l->resolved_size > ALERTS_RESOLVED_SIZE_MAX) {
+            l->dropped_count += delivered ? 0 : 1;
             move(l, a, ALERT_GONE, now_ms);
         }
     }
 }
+
+/* The delivered ones go first, so that their repeats take no other's place. */
+void alert_ledger_sweep(struct alert_ledger *l, int64_t now_ms)
+{
+    remove_resolved(l, true, now_ms);
+    remove_resolved(l, false, now_ms);
+}
+
+/* --- timers --- */
 
 void alert_ledger_shift(struct alert_ledger *l, int64_t jump_ms)
 {
@@ -436,10 +591,10 @@ void alert_ledger_note_delivery(struct alert_ledger *l, const struct alert_batch
         struct alert_delivery *d = &item.alert->deliveries[url];
         /* The frequent repeats to an Alertmanager are not stored. */
         if (item.alert->phase != ALERT_GONE &&
-            (d->phase != item.phase || l->receivers->urls[url].is_webhook)) {
+            (d->phase < item.phase || (l->receivers->urls[url].is_webhook && !item.is_known))) {
             mark_changed(l, item.alert);
         }
-        d->phase = item.phase;
+        d->phase = item.phase > d->phase ? item.phase : d->phase;
         d->time_ms = now_ms;
     }
 }
@@ -447,7 +602,7 @@ void alert_ledger_note_delivery(struct alert_ledger *l, const struct alert_batch
 void alert_batch_add(struct alert_batch *b, struct alert *a, enum alert_phase phase)
 {
     b->items = mem_grow(b->items, &b->capacity, b->count + 1, sizeof *b->items);
-    b->items[b->count++] = (struct alert_item){a, phase};
+    b->items[b->count++] = (struct alert_item){.alert = a, .phase = phase};
     a->references++;
 }
 

@@ -11,7 +11,7 @@ enum { REPORT_SIZE_MAX = 2 * LIMIT_MIB, LEADER_WAIT_MS = 10 * 1000, PAUSE_MS = 5
 static void put_row(struct buf *out, struct report_row r)
 {
     if (out->size > REPORT_SIZE_MAX) {
-        out->data[0] = 0;
+        out->data[0] = REPORT_LACKS_ROWS;
         return;
     }
     while (r.remark.size > 0 && !utf8_is_valid(r.remark)) {
@@ -48,8 +48,18 @@ static const char *describe_rule(const struct alerting *a, const struct rule_sta
     if (s->error != NULL) {
         return "failing";
     }
-    return s->run_ms == 0 || (!s->rule->records && a->monotonic_ms < s->held_until_ms) ? "waiting"
-                                                                                       : "ok";
+    return s->run_ms == 0 || rule_state_is_behind(a, s) ? "waiting" : "ok";
+}
+
+/* Returns the label that tells the state of a rule's most advanced alert. */
+static struct bytes label_alerts(const struct alert_set *set)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (set->items[i]->phase == ALERT_FIRING) {
+            return bytes_str("\12alertstate\6firing");
+        }
+    }
+    return bytes_str(set->count > 0 ? "\12alertstate\7pending" : "");
 }
 
 static void put_rules(const struct alerting *a, struct bytes database, struct buf *out)
@@ -63,6 +73,7 @@ static void put_rules(const struct alerting *a, struct bytes database, struct bu
             put_row(out,
                     (struct report_row){.id = s->rule->id,
                                         .time_ms = s->run_ms,
+                                        .labels = label_alerts(&s->alerts),
                                         .value = (double)s->duration_us / 1e6,
                                         .count = s->alerts.count,
                                         .missed = job->missed_count,
@@ -85,13 +96,15 @@ static void describe_delivery(const struct alerting *a, const struct alert *aler
     }
 }
 
-static void put_alerts(const struct alerting *a, const struct alert_ledger *l,
-                       struct bytes database, struct buf *out)
+/* Puts either the resolved alerts that all their receivers have got, or the others. */
+static void put_some_alerts(const struct alerting *a, const struct alert_ledger *l,
+                            struct bytes database, bool ended, struct buf *out)
 {
     struct buf delivery = {0};
     for (const struct alert *alert = TAILQ_FIRST(&l->alerts); alert != NULL;
          alert = TAILQ_NEXT(alert, entry)) {
-        if (!bytes_equal(database, promql_labels_get(alert->labels, LABEL_DATABASE))) {
+        if (!bytes_equal(database, promql_labels_get(alert->labels, LABEL_DATABASE)) ||
+            (alert->phase == ALERT_RESOLVED && alert_is_delivered(l, alert)) != ended) {
             continue;
         }
         buf_reset(&delivery);
@@ -105,6 +118,16 @@ static void put_alerts(const struct alerting *a, const struct alert_ledger *l,
                                          .remark = buf_bytes(&delivery)});
     }
     buf_deinit(&delivery);
+}
+
+static void put_alerts(const struct alerting *a, const struct alert_ledger *l,
+                       struct bytes database, struct buf *out)
+{
+    put_some_alerts(a, l, database, false, out);
+    if (out->data[0] == REPORT_IS_COMPLETE) {
+        put_some_alerts(a, l, database, true, out);
+        out->data[0] = out->data[0] == REPORT_IS_COMPLETE ? REPORT_IS_COMPLETE : REPORT_LACKS_ENDS;
+    }
 }
 
 static void put_receivers(const struct alerting *a, struct buf *out)
@@ -135,9 +158,10 @@ void alerting_respond(struct alerting *a, struct bytes request, struct buf *out)
     struct buf report = {0};
     if (subject == REPORT_DIGEST) {
         buf_put_u64(out, receivers_digest(a->receivers));
+        buf_put_bytes(out, database);
         return;
     }
-    buf_put_u8(&report, 1);
+    buf_put_u8(&report, REPORT_IS_COMPLETE);
     if (subject == REPORT_RULES) {
         put_rules(a, database, &report);
     } else if (subject == REPORT_ALERTS) {
@@ -153,11 +177,18 @@ void alerting_respond(struct alerting *a, struct bytes request, struct buf *out)
 
 /* --- on the thread of a session --- */
 
+struct answer {
+    struct sql_list rows;
+    bool is_short;
+};
+
 static void read_report(struct sql_execution *x, struct bytes node, struct bytes report,
-                        struct sql_list *rows)
+                        struct answer *answer)
 {
     struct cursor in = cursor_of(report);
-    if (cursor_u8(&in) == 0) {
+    uint8_t extent = cursor_u8(&in);
+    answer->is_short |= extent == REPORT_LACKS_ROWS;
+    if (extent != REPORT_IS_COMPLETE) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                            "the list is incomplete, because it exceeds 2 MiB");
     }
@@ -165,7 +196,7 @@ static void read_report(struct sql_execution *x, struct bytes node, struct bytes
         struct report_row *r = sql_new(x->arena, 1, sizeof *r);
         r->node = node;
         read_row(&in, r);
-        sql_list_add(x->arena, rows, r);
+        sql_list_add(x->arena, &answer->rows, r);
     }
     if (in.bad) {
         sql_fail(x->context, SQLSTATE_PROTOCOL_VIOLATION,
@@ -175,7 +206,7 @@ static void read_report(struct sql_execution *x, struct bytes node, struct bytes
 
 /* Returns how many nodes have reported. */
 static size_t ask_once(struct sql_execution *x, enum report_subject subject, const char *database,
-                       struct sql_list *rows)
+                       struct answer *answer)
 {
     struct buf request = {0};
     struct buf responses = {0};
@@ -188,13 +219,13 @@ static size_t ask_once(struct sql_execution *x, enum report_subject subject, con
     struct cursor in = cursor_of(promql_copy(x->arena, buf_bytes(&responses)));
     buf_deinit(&request);
     buf_deinit(&responses);
-    *rows = (struct sql_list){0};
+    *answer = (struct answer){0};
     for ((void)cursor_blob(&in); in.size > 0 && !in.bad;) {
         struct bytes node = cursor_blob(&in);
         struct bytes failure = cursor_blob(&in);
         struct bytes report = cursor_blob(&in);
         if (report.size > 0) {
-            read_report(x, node, report, rows);
+            read_report(x, node, report, answer);
             count++;
         } else if (failure.size > 0 && subject > REPORT_ALERTS) {
             sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "node %s is left out: %s",
@@ -204,29 +235,43 @@ static size_t ask_once(struct sql_execution *x, enum report_subject subject, con
     return count;
 }
 
-struct sql_list alert_report_ask(struct sql_execution *x, enum report_subject subject)
-{
-    return alert_report_ask_about(x, subject, x->context->settings->database);
-}
-
-struct sql_list alert_report_ask_about(struct sql_execution *x, enum report_subject subject,
-                                       const char *database)
+static struct answer ask(struct sql_execution *x, enum report_subject subject, const char *database)
 {
     const struct sql_backend *b = x->backend;
-    struct sql_list rows = {0};
+    struct answer answer = {0};
     bool needs_leader = subject <= REPORT_ALERTS;
     if (needs_leader && !rule_store_exists(x->context->catalog)) {
-        return rows;
+        return answer;
     }
     uint64_t end_ms = b->monotonic_ms(b->self) + LEADER_WAIT_MS;
-    while (sql_continue(x->context) && ask_once(x, subject, database, &rows) != 1 && needs_leader) {
+    while (sql_continue(x->context) && ask_once(x, subject, database, &answer) != 1 &&
+           needs_leader) {
         if (b->monotonic_ms(b->self) >= end_ms) {
             sql_fail(x->context, SQLSTATE_CANNOT_CONNECT_NOW,
                      "no leader runs the rules; see SHOW HEALTH ALERTS and tidemark status");
         }
         b->pause(b->self, PAUSE_MS);
     }
-    return sql_failed(x->context) ? (struct sql_list){0} : rows;
+    return sql_failed(x->context) ? (struct answer){0} : answer;
+}
+
+struct sql_list alert_report_ask(struct sql_execution *x, enum report_subject subject)
+{
+    return ask(x, subject, x->context->settings->database).rows;
+}
+
+struct sql_list alert_report_ask_about(struct sql_execution *x, enum report_subject subject,
+                                       const char *database)
+{
+    return ask(x, subject, database).rows;
+}
+
+struct sql_list alert_report_ask_checked(struct sql_execution *x, enum report_subject subject,
+                                         bool *is_short)
+{
+    struct answer answer = ask(x, subject, x->context->settings->database);
+    *is_short |= answer.is_short;
+    return answer.rows;
 }
 
 bool alert_report_may_list(struct sql_execution *x)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "node/alerts/alerting_parts.h"
+#include "node/member/commit/member_commit_time.h"
 #include "node/service/metrics_text.h"
 
 enum { SWEEP_MS = 1000 };
@@ -27,6 +28,20 @@ static bool is_stopping(const struct alerting *a)
     return a->service->draining || member_state(a->service->member) >= MEMBER_STOPPING;
 }
 
+static void watch_outages(struct alerting *a, const struct member_status *status)
+{
+    uint64_t commit_us = member_commit_time_last(a->service->member).time_us;
+    outage_watch_note_commit(&a->outages, (int64_t)(commit_us / 1000));
+    if (status->state == MEMBER_STANDALONE ||
+        (status->state == MEMBER_RUNNING && status->replica.leader != 0)) {
+        /* If the node still has its rules, the process was frozen. */
+        int64_t outage_ms = outage_watch_note_service(&a->outages, a->monotonic_ms, a->now_ms);
+        if (outage_ms > 0) {
+            rule_states_wait(a, a->now_ms - outage_ms, outage_ms);
+        }
+    }
+}
+
 static void follow_role(struct alerting *a)
 {
     struct member_status status = member_status(a->service->member);
@@ -36,6 +51,10 @@ static void follow_role(struct alerting *a)
     if (term != a->term) {
         rule_states_forget(&a->rules);
         a->term = term;
+    }
+    a->cluster_id = status.cluster_id;
+    if (!is_stopping(a)) {
+        watch_outages(a, &status);
     }
 }
 
@@ -95,7 +114,9 @@ struct alerting *alerting_open(struct service *s, const struct service_options *
     net_timer_init(&a->timer, &a->loop, on_wake, a);
     alert_ledger_init(&a->rules.ledger, a->receivers);
     alert_ledger_init(&a->health_ledger, a->receivers);
+    a->rules.ledger.speed = a->health_ledger.speed = a->speed;
     read_clocks(a);
+    a->outages = (struct outage_watch){.speed = a->speed, .opened_wall_ms = a->now_ms};
     a->runs = rule_runs_open(a);
     a->sync = rule_sync_open(a);
     a->health = health_open(a, options->data_dir);
@@ -158,7 +179,8 @@ void alerting_put_metrics(const struct alerting *a, struct buf *out)
     put_metric(out, "tidemark_rules_failing", "Rules whose last run failed.", failing_rules);
     put_metric(out, "tidemark_rule_runs_total", "Runs of rules.", r->run_count);
     put_metric(out, "tidemark_rule_runs_missed_total",
-               "Runs of rule groups that were skipped, because earlier ones took too long.",
+               "Runs of rule groups that were skipped, because earlier ones took too long or an "
+               "outage was too long.",
                r->scheduler.missed_count);
     put_metric(out, "tidemark_rule_store_failing",
                "1: the leader cannot load rules or commit alerts.", rule_sync_is_failing(a->sync));

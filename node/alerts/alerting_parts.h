@@ -5,6 +5,7 @@
 #define TIDEMARK_NODE_ALERTS_ALERTING_PARTS_H
 
 #include "node/alerts/alert_ledger.h"
+#include "node/alerts/outage_watch.h"
 #include "node/alerts/scheduler.h"
 #include "node/rules/rule_store.h"
 #include "node/service/alerting.h"
@@ -21,8 +22,7 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
-    int64_t held_until_ms; /* monotonic; after an outage, its alerts stand still until then */
-    int64_t run_ms;        /* 0: it has not run on this leader */
+    int64_t run_ms; /* 0: it has not run on this leader */
     uint64_t duration_us;
     char *error;  /* of the last run; may be NULL */
     char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
@@ -41,6 +41,7 @@ struct rule_states {
     struct scheduler scheduler; /* has a job for each group */
     struct alert_ledger ledger;
     uint64_t run_count;
+    bool has_recorded; /* since the last heartbeat */
 };
 
 struct alerting {
@@ -53,6 +54,8 @@ struct alerting {
     int64_t now_ms, monotonic_ms; /* of this turn */
     int64_t sweep_ms;             /* monotonic */
     uint64_t term;                /* one more than the term in which this node leads; else 0 */
+    uint64_t cluster_id;
+    struct outage_watch outages;
     struct rule_states rules;
     struct alert_ledger health_ledger;
     struct rule_runs *runs;
@@ -67,9 +70,14 @@ struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id); /
 void rule_states_replace(struct alerting *a, struct rule_list *rules);
 void rule_states_load_alerts(struct alerting *a, struct bytes stored);
 void rule_states_forget(struct rule_states *s);
+/* Makes the rules wait for the senders after an outage of this length. They have run up to
+ * 'since_ms'. */
+void rule_states_wait(struct alerting *a, int64_t since_ms, int64_t outage_ms);
+/* Whether the rule waits for senders, or for the recording rules of its database. */
+bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s);
 /* Applies the result of an alerting rule, and appends the samples of the metric ALERTS. */
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       int64_t time_ms, struct buf *samples);
+                       bool is_partial, int64_t time_ms, struct buf *samples);
 /* Ends a run. 'error' is "" after a success. */
 void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
 
@@ -131,6 +139,7 @@ MUST_CHECK enum err_code sender_post_once(struct io *io, const struct receivers 
 struct receiver_survey *receiver_survey_open(struct alerting *a);
 void receiver_survey_advance(struct receiver_survey *s);
 bool receiver_survey_differs(const struct receiver_survey *s);
+bool receiver_survey_has_old_voter(const struct receiver_survey *s); /* of release 0.5.0 */
 void receiver_survey_close(struct receiver_survey *s);
 
 #endif

@@ -31,6 +31,7 @@ struct health {
     struct alert_set *sets; /* one for each check, and one for the watchdog */
     uint32_t urls;          /* a bit for each URL of --notify-health */
     uint32_t webhooks;      /* a bit for each such URL */
+    uint64_t cluster_id;    /* 0: the cluster has not formed */
     int64_t next_ms;
     bool is_checking; /* the figures are being read */
     bool is_busy;     /* with the file, which a stalled disk may hold up for long */
@@ -169,7 +170,11 @@ static void run_check(struct health *h, size_t i, bool reports_peers)
     const struct health_check *check = check_at(i);
     bool is_of_peers = strncmp(check->terms[0].metric, "peer_", strlen("peer_")) == 0;
     bool is_muted = check == &watchdog || (is_of_peers && !reports_peers);
+    /* Each node has its own group for the checks of itself, so that it ends no other's. */
+    bool is_shared = is_of_peers || check == &watchdog;
+    uint64_t own_id = h->cluster_id != 0 ? hash64(h->input.labels) : 0;
     const struct alert_source source = {.id = source_of(i),
+                                        .origin = {is_shared ? h->cluster_id : own_id, is_shared},
                                         .every_ms = EVERY_MS,
                                         .for_ms = check->for_ms / a->speed,
                                         .receivers = "",
@@ -192,13 +197,13 @@ static void take_figures(struct figures *f)
     char cluster[sizeof "0123456789abcdef"];
     (void)snprintf(cluster, sizeof cluster, "%016" PRIx64, status.cluster_id);
     labels_set(&labels, bytes_str("instance"), bytes_str(status.name));
-    labels_set(&labels, bytes_str("tidemark_cluster"),
-               bytes_str(status.cluster_id != 0 ? cluster : ""));
+    labels_set(&labels, LABEL_CLUSTER, bytes_str(status.cluster_id != 0 ? cluster : ""));
     buf_printf(&text, "\ntime() %" PRId64 "\nwatchdog{instance=\"\"} %d\n", a->now_ms / 1000,
                (h->urls & ~h->webhooks) != 0);
     bool reports_peers = put_peers(a->service->member, status.directory_id, &text);
     service_put_metrics(f, (struct actor){.user = ACTOR_NODE}, &text);
     buf_put_u8(&text, 0);
+    h->cluster_id = status.cluster_id;
     h->input.metrics = (const char *)text.data;
     h->input.labels = buf_bytes(&labels);
     h->input.now_ms = a->monotonic_ms * a->speed;

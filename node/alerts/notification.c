@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "base/hash.h"
 #include "base/text/ascii.h"
 #include "base/text/json_writer.h"
 #include "base/text/utc_text.h"
@@ -15,21 +16,29 @@ enum {
     TEXT_LINES_MAX = 20,
 };
 
+/* Returns the phase that the URL knows and may hear again, or ALERT_PENDING for none. */
+static enum alert_phase known_phase(const struct alert_ledger *l, const struct alert *a, size_t url,
+                                    int64_t now_ms)
+{
+    enum alert_phase phase = a->deliveries[url].phase;
+    return (a->urls & 1U << url) != 0 && phase >= a->released &&
+                   (phase == ALERT_FIRING || alert_repeats_end(l, a, url, now_ms))
+               ? phase
+               : ALERT_PENDING;
+}
+
 /* Returns the phase to send, or ALERT_PENDING for none. */
 static enum alert_phase due_phase(const struct alert_ledger *l, const struct alert *a, size_t url,
                                   int64_t now_ms)
 {
     const struct alert_delivery *d = &a->deliveries[url];
     int64_t repeat_ms =
-        l->receivers->urls[url].is_webhook ? WEBHOOK_REPEAT_MS : ALERTMANAGER_REPEAT_MS;
-    if ((a->urls & 1U << url) == 0) {
-        return ALERT_PENDING;
-    }
-    if (d->phase < a->released) {
+        l->receivers->urls[url].is_webhook ? WEBHOOK_REPEAT_MS : ALERTMANAGER_REPEAT_MS / l->speed;
+    if ((a->urls & 1U << url) != 0 && d->phase < a->released) {
         return d->phase == ALERT_PENDING ? ALERT_FIRING : ALERT_RESOLVED;
     }
     bool repeats = now_ms - d->time_ms >= repeat_ms || d->time_ms - now_ms >= repeat_ms;
-    return d->phase == ALERT_FIRING && repeats ? ALERT_FIRING : ALERT_PENDING;
+    return repeats ? known_phase(l, a, url, now_ms) : ALERT_PENDING;
 }
 
 static bool has_labels_of(const struct alert_batch *batch, const struct alert *a)
@@ -56,25 +65,48 @@ static const struct alert *find_first(const struct alert_ledger *l, size_t url, 
     return first;
 }
 
+static bool is_of_group(const struct alert *a, const struct alert *first)
+{
+    return a->source == first->source && a->origin.id == first->origin.id;
+}
+
+/* 'size' counts the bytes of the batch. */
+static void offer(struct alert_batch *out, size_t *size, struct alert_item item)
+{
+    struct alert *a = item.alert;
+    if (*size >= ALERT_BATCH_SIZE || out->count == ALERT_BATCH_COUNT_MAX) {
+        out->omitted_count++;
+    } else if (!has_labels_of(out, a)) {
+        /* A later alert with the same labels waits, so that the receiver gets them in order. */
+        alert_batch_add(out, a, item.phase);
+        out->items[out->count - 1].is_known = item.is_known;
+        *size += a->labels.size + a->annotations.size;
+    }
+}
+
 void notification_choose(struct alert_ledger *l, size_t url, uint32_t turn, int64_t now_ms,
                          struct alert_batch *out)
 {
+    alert_ledger_supersede(l);
     const struct alert *first = find_first(l, url, now_ms);
     size_t size = 0;
-    for (struct alert *a = TAILQ_FIRST(&l->alerts); first != NULL && a != NULL;
-         a = TAILQ_NEXT(a, entry)) {
+    if (first == NULL) {
+        return;
+    }
+    for (struct alert *a = TAILQ_FIRST(&l->alerts); a != NULL; a = TAILQ_NEXT(a, entry)) {
         enum alert_phase phase =
-            a->source == first->source ? due_phase(l, a, url, now_ms) : ALERT_PENDING;
-        if (phase == ALERT_PENDING) {
-            continue;
+            is_of_group(a, first) ? due_phase(l, a, url, now_ms) : ALERT_PENDING;
+        if (phase != ALERT_PENDING) {
+            a->deliveries[url].turn = turn;
+            offer(out, &size, (struct alert_item){a, phase, false});
         }
-        a->deliveries[url].turn = turn;
-        /* A later alert with the same labels waits, so that the receiver gets them in order. */
-        if (size < ALERT_BATCH_SIZE && out->count < ALERT_BATCH_COUNT_MAX &&
-            !has_labels_of(out, a)) {
-            alert_batch_add(out, a, phase);
+    }
+    for (struct alert *a = TAILQ_FIRST(&l->alerts); a != NULL; a = TAILQ_NEXT(a, entry)) {
+        enum alert_phase phase =
+            is_of_group(a, first) ? known_phase(l, a, url, now_ms) : ALERT_PENDING;
+        if (phase != ALERT_PENDING && due_phase(l, a, url, now_ms) == ALERT_PENDING) {
+            offer(out, &size, (struct alert_item){a, phase, true});
         }
-        size += a->labels.size + a->annotations.size;
     }
 }
 
@@ -111,12 +143,27 @@ static void put_pairs(struct json_writer *j, const char *key, struct bytes pairs
     buf_deinit(&name);
 }
 
+/* Like Prometheus with its external labels, this adds the cluster only to messages, and only if the
+ * alert lacks that label. The caller frees the result. */
+static struct buf sent_labels(const struct alert *a)
+{
+    struct buf labels = {0};
+    buf_put_bytes(&labels, a->labels);
+    if (a->origin.id != 0 && promql_labels_get(a->labels, LABEL_CLUSTER).size == 0) {
+        char *cluster = mem_format("%016" PRIx64, a->origin.id);
+        labels_set(&labels, LABEL_CLUSTER, bytes_str(cluster));
+        mem_free(cluster);
+    }
+    return labels;
+}
+
 static void put_alert(struct json_writer *j, struct alert_item item, bool is_webhook,
                       int64_t now_ms)
 {
     const struct alert *a = item.alert;
+    struct buf labels = sent_labels(a);
     json_begin_object(j);
-    put_pairs(j, "labels", a->labels, is_webhook);
+    put_pairs(j, "labels", buf_bytes(&labels), is_webhook);
     put_pairs(j, "annotations", a->annotations, is_webhook);
     /* Alertmanager refuses a start after the end, which a corrected clock could cause. */
     int64_t latest_ms = is_webhook ? INT64_MAX : now_ms;
@@ -134,30 +181,42 @@ static void put_alert(struct json_writer *j, struct alert_item item, bool is_web
         json_put_str(j, "status", alert_phase_name(item.phase));
         json_put_str(j, "generatorURL", "");
         json_key(j, "fingerprint");
-        buf_printf(json_value(j), "\"%016" PRIx64 "\"", a->fingerprint);
+        buf_printf(json_value(j), "\"%016" PRIx64 "\"", hash64(buf_bytes(&labels)));
     }
     json_end(j);
+    buf_deinit(&labels);
 }
 
-static void put_common(struct json_writer *j, const struct alert_batch *batch, bool of_labels)
+/* Removes the pairs from 'common' that 'other' lacks. */
+static void intersect(struct buf *common, struct bytes other)
 {
-    struct bytes pairs =
-        of_labels ? batch->items[0].alert->labels : batch->items[0].alert->annotations;
-    json_key(j, of_labels ? "commonLabels" : "commonAnnotations");
-    json_begin_object(j);
+    struct buf kept = {0};
+    struct bytes pairs = buf_bytes(common);
     for (struct metric_label l; promql_labels_next(&pairs, &l);) {
-        bool is_common = true;
-        for (size_t i = 1; is_common && i < batch->count; i++) {
-            const struct alert *a = batch->items[i].alert;
-            is_common = bytes_equal(
-                l.value, promql_labels_get(of_labels ? a->labels : a->annotations, l.name));
-        }
-        if (is_common) {
-            json_key_text(j, l.name);
-            json_text(j, l.value);
+        if (bytes_equal(l.value, promql_labels_get(other, l.name))) {
+            buf_put_blob(&kept, l.name);
+            buf_put_blob(&kept, l.value);
         }
     }
-    json_end(j);
+    buf_deinit(common);
+    *common = kept;
+}
+
+static void put_common(struct json_writer *j, const struct alert_batch *batch)
+{
+    struct buf labels = sent_labels(batch->items[0].alert);
+    struct buf annotations = {0};
+    buf_put_bytes(&annotations, batch->items[0].alert->annotations);
+    for (size_t i = 1; i < batch->count; i++) {
+        struct buf other = sent_labels(batch->items[i].alert);
+        intersect(&labels, buf_bytes(&other));
+        intersect(&annotations, batch->items[i].alert->annotations);
+        buf_deinit(&other);
+    }
+    put_pairs(j, "commonLabels", buf_bytes(&labels), true);
+    put_pairs(j, "commonAnnotations", buf_bytes(&annotations), true);
+    buf_deinit(&labels);
+    buf_deinit(&annotations);
 }
 
 void notification_put_line(const struct alert *a, struct buf *out)
@@ -188,19 +247,24 @@ static void put_escaped(struct bytes line, struct buf *out)
     }
 }
 
+/* A chat shows only the news. */
 static void put_text(struct json_writer *j, const struct alert_batch *batch)
 {
     struct buf text = {0};
     struct buf line = {0};
-    for (size_t i = 0; i < batch->count && i < TEXT_LINES_MAX; i++) {
+    size_t count = 0;
+    while (count < batch->count && !batch->items[count].is_known) {
+        count++;
+    }
+    for (size_t i = 0; i < count && i < TEXT_LINES_MAX; i++) {
         buf_printf(&text, "%s%s ", i > 0 ? "\n" : "",
                    batch->items[i].phase == ALERT_FIRING ? "FIRING" : "RESOLVED");
         buf_reset(&line);
         notification_put_line(batch->items[i].alert, &line);
         put_escaped(buf_bytes(&line), &text);
     }
-    if (batch->count > TEXT_LINES_MAX) {
-        buf_printf(&text, "\nand %zu more", batch->count - TEXT_LINES_MAX);
+    if (count > TEXT_LINES_MAX) {
+        buf_printf(&text, "\nand %zu more", count - TEXT_LINES_MAX);
     }
     json_key(j, "text");
     json_text(j, buf_bytes(&text));
@@ -212,7 +276,7 @@ static void put_head(struct json_writer *j, const struct receiver_url *u,
                      const struct alert_batch *batch)
 {
     const struct alert *first = batch->items[0].alert;
-    bool fires = false;
+    bool fires = batch->omitted_count > 0; /* the group is open until its last end is sent */
     for (size_t i = 0; i < batch->count; i++) {
         fires |= batch->items[i].phase == ALERT_FIRING;
     }
@@ -221,16 +285,15 @@ static void put_head(struct json_writer *j, const struct receiver_url *u,
     json_put_str(j, "status", alert_phase_name(fires ? ALERT_FIRING : ALERT_RESOLVED));
     put_text(j, batch);
     json_key(j, "groupKey");
-    buf_printf(json_value(j), "\"%016" PRIx64 "\"", first->source);
+    buf_printf(json_value(j), "\"%016" PRIx64 "\"", first->source ^ first->origin.id);
     json_key(j, "groupLabels");
     json_begin_object(j);
     json_key_text(j, LABEL_ALERT_NAME);
     json_text(j, promql_labels_get(first->labels, LABEL_ALERT_NAME));
     json_end(j);
-    put_common(j, batch, true);
-    put_common(j, batch, false);
+    put_common(j, batch);
     json_put_str(j, "externalURL", "");
-    json_put_uint(j, "truncatedAlerts", 0);
+    json_put_uint(j, "truncatedAlerts", batch->omitted_count);
 }
 
 void notification_put(const struct receiver_url *u, const struct alert_batch *batch, int64_t now_ms,

@@ -5,8 +5,9 @@
 
 #include "node/alerts/alert_ledger.h"
 
-/* Fills an empty batch with what the URL has yet to learn, or should hear again. A webhook gets the
- * alerts of one source, and the sources take turns. 'turn' grows with each call. */
+/* Fills an empty batch with the alerts of one group, which are those of one source and origin.
+ * First comes what the URL has yet to learn or should hear again, and then the rest of the group.
+ * The groups take turns. 'turn' grows with each call. */
 void notification_choose(struct alert_ledger *l, size_t url, uint32_t turn, int64_t now_ms,
                          struct alert_batch *out);
 /* The batch is not empty. */

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The routes "rules" and "alerts" of Prometheus's API. */
+#include "base/text/ascii.h"
 #include "base/text/json_writer.h"
 #include "base/text/utc_text.h"
 #include "node/alerts/alert_report.h"
 #include "node/rules/rule_store.h"
 #include "node/service/alerting.h"
 #include "promql/promql_api.h"
+#include "promql/syntax/promql_syntax.h"
 #include "sql/access/sql_rights.h"
 
 struct listing {
@@ -13,6 +15,9 @@ struct listing {
     struct json_writer json;
     struct rule_list rules;
     struct sql_list runs, alerts; /* struct report_row */
+    struct sql_list selectors;    /* of match[]: a list of matchers each */
+    bool excludes_alerts;
+    bool is_short; /* the leader's report was too long */
 };
 
 static bool has_state(const struct report_row *r, const char *state)
@@ -38,32 +43,46 @@ static void put_labels(struct json_writer *j, const char *key, struct bytes labe
     promql_json_labels(j, labels);
 }
 
-/* Writes the alerts of a rule, or of all if it is NULL. Returns the state of the rule. */
-static const char *put_alerts(struct listing *l, const struct rule *rule)
+static bool is_listed(const struct report_row *alert, const struct rule *rule)
+{
+    return (rule == NULL || alert->id == rule->id) && !has_state(alert, "resolved");
+}
+
+/* Writes the alerts of a rule, or of all if it is NULL. */
+static void put_alerts(struct listing *l, const struct rule *rule)
 {
     struct json_writer *j = &l->json;
-    const char *state = "inactive";
-    bool fires = false;
     json_key(j, "alerts");
     json_begin_array(j);
-    for (uint32_t i = 0; i < l->alerts.count; i++) {
+    for (uint32_t i = 0; !l->excludes_alerts && i < l->alerts.count; i++) {
         const struct report_row *r = l->alerts.items[i];
-        if ((rule != NULL && r->id != rule->id) || has_state(r, "resolved")) {
-            continue;
+        if (is_listed(r, rule)) {
+            json_begin_object(j);
+            put_labels(j, "labels", r->labels);
+            put_labels(j, "annotations", r->annotations);
+            json_put_str(j, "state", has_state(r, "firing") ? "firing" : "pending");
+            put_time(j, "activeAt", r->time_ms);
+            json_key(j, "value");
+            promql_json_number(j, r->value);
+            json_end(j);
         }
-        state = has_state(r, "firing") ? "firing" : "pending";
-        fires |= has_state(r, "firing");
-        json_begin_object(j);
-        put_labels(j, "labels", r->labels);
-        put_labels(j, "annotations", r->annotations);
-        json_put_str(j, "state", state);
-        put_time(j, "activeAt", r->time_ms);
-        json_key(j, "value");
-        promql_json_number(j, r->value);
-        json_end(j);
     }
     json_end(j);
-    return fires ? "firing" : state;
+}
+
+/* The list of alerts may be short, so it decides only if a leader of release 0.5.0 gives no label. */
+static const char *state_of(const struct listing *l, const struct rule *rule,
+                            const struct report_row *run)
+{
+    struct bytes label = promql_labels_get(run->labels, bytes_str("alertstate"));
+    bool fires = bytes_equal(label, bytes_str("firing"));
+    for (uint32_t i = 0; label.size == 0 && run->count > 0 && i < l->alerts.count; i++) {
+        fires |= is_listed(l->alerts.items[i], rule) && has_state(l->alerts.items[i], "firing");
+    }
+    if (fires) {
+        return "firing";
+    }
+    return run->count > 0 ? "pending" : "inactive";
 }
 
 static void put_rule(struct listing *l, const struct rule *r, const struct report_row *run)
@@ -79,7 +98,8 @@ static void put_rule(struct listing *l, const struct rule *r, const struct repor
         put_seconds(j, "duration", (double)r->for_ms / 1000);
         put_seconds(j, "keepFiringFor", (double)r->keep_ms / 1000);
         put_labels(j, "annotations", r->annotations);
-        json_put_str(j, "state", put_alerts(l, r));
+        put_alerts(l, r);
+        json_put_str(j, "state", state_of(l, r, run));
     }
     json_put_str(j, "health", run->time_ms != 0 ? health : "unknown");
     if (run->remark.size > 0) {
@@ -105,11 +125,53 @@ static bool allows(const struct sql_language_call *call, const char *name, const
     return !is_filtered;
 }
 
-static bool is_wanted(const struct sql_language_call *call, const struct rule *r)
+/* As in Prometheus, a label with a template counts as missing. */
+static bool matches(struct sql_list matchers, const struct rule *r)
 {
-    return !r->is_continuous && allows(call, "type", r->records ? "record" : "alert") &&
+    for (uint32_t i = 0; i < matchers.count; i++) {
+        const struct promql_matcher *m = matchers.items[i];
+        struct bytes value = promql_labels_get(r->labels, m->name);
+        for (size_t k = 1; k < value.size; k++) {
+            value.size = value.data[k - 1] == '{' && value.data[k] == '{' ? 0 : value.size;
+        }
+        if (!promql_matches(m, value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool is_wanted(const struct listing *l, const struct rule *r)
+{
+    const struct sql_language_call *call = l->call;
+    bool is_selected = l->selectors.count == 0;
+    for (uint32_t i = 0; !is_selected && i < l->selectors.count; i++) {
+        is_selected = matches(*(const struct sql_list *)l->selectors.items[i], r);
+    }
+    return is_selected && !r->is_continuous &&
+           allows(call, "type", r->records ? "record" : "alert") &&
            allows(call, "rule_name[]", r->name) && allows(call, "rule_group[]", r->group) &&
            allows(call, "file[]", r->file);
+}
+
+static void read_parameters(struct sql_execution *x, struct listing *l)
+{
+    const char *text = sql_language_parameter(l->call, "exclude_alerts");
+    struct bytes word = bytes_str(text != NULL && text[0] != '\0' ? text : "0");
+    l->excludes_alerts =
+        ascii_is_word(word, "true") || ascii_is_word(word, "t") || ascii_is_word(word, "1");
+    if (!l->excludes_alerts && !ascii_is_word(word, "false") && !ascii_is_word(word, "f") &&
+        !ascii_is_word(word, "0")) {
+        promql_fail(x->context, SQLSTATE_SYNTAX_ERROR,
+                    "invalid parameter \"exclude_alerts\": it must be true or false");
+    }
+    for (size_t i = 0; i < l->call->parameter_count; i++) {
+        if (strcmp(l->call->parameters[i].name, "match[]") == 0) {
+            struct sql_list *matchers = sql_take(x->arena, sizeof *matchers);
+            *matchers = promql_parse_selector(x->arena, bytes_str(l->call->parameters[i].value));
+            sql_list_add(x->arena, &l->selectors, matchers);
+        }
+    }
 }
 
 /* Writes a group from its rule 'i' on, and returns the position after the group. */
@@ -129,7 +191,7 @@ static size_t put_group(struct listing *l, size_t i)
     for (; i < l->rules.count && rule_group_key(l->rules.items[i]) == rule_group_key(first); i++) {
         struct report_row run = alert_report_of_rule(l->runs, l->rules.items[i]);
         seconds += run.value;
-        if (is_wanted(l->call, l->rules.items[i])) {
+        if (is_wanted(l, l->rules.items[i])) {
             put_rule(l, l->rules.items[i], &run);
         }
     }
@@ -144,7 +206,7 @@ static void put_groups(struct listing *l)
     json_key(&l->json, "groups");
     json_begin_array(&l->json);
     for (size_t i = 0; i < l->rules.count;) {
-        i = is_wanted(l->call, l->rules.items[i]) ? put_group(l, i) : i + 1;
+        i = is_wanted(l, l->rules.items[i]) ? put_group(l, i) : i + 1;
     }
     json_end(&l->json);
 }
@@ -154,14 +216,19 @@ static void run(struct sql_execution *x, void *listing)
     struct listing *l = listing;
     struct json_writer *j = &l->json;
     bool lists_rules = strcmp(l->call->argument, "rules") == 0;
+    if (lists_rules) {
+        read_parameters(x, l);
+    }
     bool was_paused = sql_guard_pause();
     const struct sql_settings *s = x->context->settings;
     bool has_right = (sql_rights_on(s, s->database, "") & ACCESS_SELECT) != 0;
     /* Grafana asks for every user. Empty lists therefore need neither a right nor a leader. */
     if (has_right && rule_store_exists(x->context->catalog) && alert_report_may_list(x)) {
-        l->alerts = alert_report_ask(x, REPORT_ALERTS);
+        bool lacks_alerts = false;
+        l->alerts = alert_report_ask_checked(x, REPORT_ALERTS, &lacks_alerts);
+        l->is_short = lacks_alerts && !l->excludes_alerts;
         if (lists_rules && rule_store_list(x->context, s->database, &l->rules)) {
-            l->runs = alert_report_ask(x, REPORT_RULES);
+            l->runs = alert_report_ask_checked(x, REPORT_RULES, &l->is_short);
         }
     }
     sql_guard_resume(was_paused);
@@ -172,14 +239,17 @@ static void run(struct sql_execution *x, void *listing)
     if (lists_rules) {
         put_groups(l);
     } else {
-        (void)put_alerts(l, NULL);
+        put_alerts(l, NULL);
     }
     json_end(j);
-    if (!has_right) {
+    if (!has_right || l->is_short) {
         json_key(j, "warnings");
         json_begin_array(j);
-        json_str(j,
-                 "rules and alerts are left out, because they need SELECT on the whole database");
+        json_str(
+            j,
+            has_right
+                ? "the list is incomplete, because it exceeds 2 MiB"
+                : "rules and alerts are left out, because they need SELECT on the whole database");
         json_end(j);
     }
     json_end(j);

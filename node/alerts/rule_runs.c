@@ -32,6 +32,7 @@ struct run {
     size_t position;
     int64_t time_ms;
     int64_t clock_ms; /* the wall clock minus the monotonic one at the start */
+    bool is_late;     /* it stands for a time in an outage, so it only records */
     bool is_all_due;  /* a continuous query has sent later ones back */
     enum step step;
     bool is_waiting; /* for the task or the write */
@@ -45,6 +46,7 @@ struct run {
     bool is_result_taken;
     struct buf samples;
     struct sql_error error;
+    char shortfall[SQL_ERROR_TEXT_SIZE]; /* what the result lacks, although it is used */
     struct ingest_caller caller;
 };
 
@@ -117,7 +119,7 @@ static void run_task(struct sql_task *t)
         for (size_t i = 0; i < q->seen.count; i++) {
             sighting_put_sample(&run->samples, q->seen.items[i], q->time_ms);
         }
-        sightings_put_stale(&run->samples, &run->recorded, &q->seen, q->time_ms);
+        sightings_put_stale(&run->samples, &run->recorded, &q->seen, q->time_ms - 1);
     }
 }
 
@@ -183,12 +185,11 @@ static bool has_database(const struct run *run)
     return exists;
 }
 
-/* After an outage, a continuous query waits for the rows that senders have buffered. */
 static bool is_resting(const struct run *run, const struct rule_state *s)
 {
     const struct alerting *a = run->alerting;
     bool is_early = run->time_ms < s->due_ms && s->due_ms <= a->now_ms + LOOK_MS;
-    return a->monotonic_ms < s->held_until_ms || (is_early && !run->is_all_due);
+    return rule_state_is_behind(a, s) || (is_early && !run->is_all_due);
 }
 
 static void start_query(struct run *run)
@@ -196,6 +197,10 @@ static void start_query(struct run *run)
     struct service *service = run->alerting->service;
     struct rule_state *s = state_of(run);
     struct sql_task_options options = {.run = run_task, .done = end_task};
+    if (run->is_late && !rule_of(run)->records) {
+        run->position++;
+        return;
+    }
     if (s != NULL && s->rule->is_continuous) {
         if (is_resting(run, s)) {
             run->position++;
@@ -214,7 +219,7 @@ static void start_query(struct run *run)
         return;
     }
     run->query =
-        (struct rule_query){.rule = rule_of(run), .time_ms = run->time_ms - s->rule->offset_ms};
+        (struct rule_query){.rule = rule_of(run), .time_ms = rule_sample_ms(s->rule, run->time_ms)};
     run->recorded = s->recorded;
     run->knows_recorded = s->knows_recorded;
     s->recorded = (struct sightings){0};
@@ -235,6 +240,28 @@ static void start_write(struct run *run)
     }
 }
 
+/* What fits fires. The rule counts as failing, so that somebody learns of the rest. */
+static void take_alerts(struct run *run, struct rule_state *s)
+{
+    struct alerting *a = run->alerting;
+    struct rule_query *q = &run->query;
+    size_t count_max = rule_alerts_max(s->rule);
+    bool is_partial = rule_query_is_partial(q);
+    size_t count = q->seen.count;
+    size_t left_out =
+        alert_ledger_trim(&a->rules.ledger, &s->alerts, &q->seen, is_partial, count_max);
+    bool fits = alert_ledger_fits(&a->rules.ledger, &s->alerts, &q->seen);
+    if (fits) {
+        rule_state_update(a, s, &q->seen, is_partial, run->time_ms, &run->samples);
+    }
+    if (!fits || (left_out > 0 && s->alerts.count < count_max)) {
+        fail(run, "",
+             "some alerts are left out, because those of all rules would take more than 32 MiB; "
+             "aggregate them, or shorten their annotations");
+    }
+    rule_query_describe_shortfall(q, count, run->shortfall);
+}
+
 static void take_result(struct run *run)
 {
     struct alerting *a = run->alerting;
@@ -246,14 +273,10 @@ static void take_result(struct run *run)
         return;
     }
     run->is_result_taken = true;
-    if (!s->rule->records && a->monotonic_ms >= s->held_until_ms && !has_jumped) {
-        if (alert_ledger_fits(&a->rules.ledger, &s->alerts, &run->query.seen)) {
-            rule_state_update(a, s, &run->query.seen, run->time_ms, &run->samples);
-        } else {
-            fail(run, "",
-                 "the alerts of all rules would take more than 32 MiB; aggregate them, or shorten "
-                 "their annotations");
-        }
+    if (s->rule->records) {
+        rule_query_describe_shortfall(&run->query, run->query.seen.count, run->shortfall);
+    } else if (!rule_state_is_behind(a, s) && !has_jumped) {
+        take_alerts(run, s);
     }
     start_write(run);
 }
@@ -265,6 +288,7 @@ static void clear_rule(struct run *run)
     buf_deinit(&run->samples);
     run->is_result_taken = run->knows_recorded = false;
     run->error = (struct sql_error){0};
+    run->shortfall[0] = '\0';
     run->caller.error.code = ERR_OK;
 }
 
@@ -288,7 +312,8 @@ static void conclude(struct run *run, struct rule_state *s)
     s->run_ms = run->time_ms;
     s->duration_us = io_monotonic_us(a->service->io) - run->start_us;
     a->rules.run_count++;
-    rule_state_conclude(a, s, run->error.message);
+    a->rules.has_recorded |= s->rule->records;
+    rule_state_conclude(a, s, run->error.message[0] != '\0' ? run->error.message : run->shortfall);
 }
 
 static void conclude_continuous(struct run *run, struct rule_state *s)
@@ -333,7 +358,8 @@ static bool return_recorded(struct run *run)
     run->is_result_taken = run->knows_recorded = false;
     if (s == NULL) {
         buf_reset(&run->samples);
-        sightings_put_stale(&run->samples, kept, &(struct sightings){0}, a->now_ms - r->offset_ms);
+        sightings_put_stale(&run->samples, kept, &(struct sightings){0},
+                            rule_sample_ms(r, a->now_ms) + 1);
         start_write(run);
         return false;
     }
@@ -427,6 +453,7 @@ void rule_runs_advance(struct rule_runs *r)
          (job = scheduler_start(&all->scheduler, r->alerting->now_ms, &time_ms)) != NULL;) {
         struct run *run = add_run(r);
         run->is_scheduled = true;
+        run->is_late = scheduler_is_behind(&all->scheduler, job);
         run->time_ms = time_ms;
         for (size_t i = 0; i < job->count; i++) {
             rule_list_add(&run->rules, rule_ref(all->rules.items[job->first + i]));

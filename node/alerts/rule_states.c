@@ -2,8 +2,11 @@
 /* The leader's state of each rule: its alerts, its recorded series and its last error. */
 #include <stdlib.h>
 
+#include "base/hash.h"
 #include "base/text/quote.h"
 #include "node/alerts/alerting_parts.h"
+
+enum { LONG_OUTAGE_MS = 3600 * 1000 };
 
 static const struct sightings nothing;
 
@@ -24,7 +27,31 @@ struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id)
     return s->count == 0 ? NULL : bsearch(&id, s->states, s->count, sizeof *s->states, compare_id);
 }
 
+/* --- outages --- */
+
+void rule_states_wait(struct alerting *a, int64_t since_ms, int64_t outage_ms)
+{
+    scheduler_wait(&a->rules.scheduler, since_ms < a->now_ms ? since_ms : a->now_ms,
+                   a->now_ms + outage_watch_wait_ms(&a->outages, a->monotonic_ms));
+    if (outage_ms > LONG_OUTAGE_MS) {
+        alert_ledger_restart(&a->rules.ledger, a->now_ms);
+    }
+}
+
+bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s)
+{
+    const struct scheduler *all = &a->rules.scheduler;
+    return scheduler_is_behind(all, scheduler_find(all, rule_group_key(s->rule)));
+}
+
 /* --- results --- */
+
+/* A leader of release 0.5.0 would go on without the origin. To a receiver, that ends the alert. */
+static struct alert_origin origin_of(const struct alerting *a)
+{
+    return (struct alert_origin){.id =
+                                     receiver_survey_has_old_voter(a->survey) ? 0 : a->cluster_id};
+}
 
 /* The samples of the metric ALERTS for one run. */
 struct history {
@@ -40,7 +67,7 @@ static void put_history(const struct history *h, const struct alert *a, double v
     labels_set(&labels, PROMQL_NAME, bytes_str("ALERTS"));
     labels_set(&labels, bytes_str("alertstate"), bytes_str(alert_phase_name(a->phase)));
     sighting_put_sample(h->samples, (struct sighting){.labels = buf_bytes(&labels), .value = value},
-                        h->sample_ms);
+                        h->sample_ms - (metric_value_is_stale(value) ? 1 : 0));
     buf_deinit(&labels);
 }
 
@@ -54,11 +81,13 @@ static void end_history(void *history, const struct alert *a, enum alert_phase t
 
 /* With NULL for 'seen', the rule has ended, and KEEP FIRING FOR does not apply. */
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       int64_t time_ms, struct buf *samples)
+                       bool is_partial, int64_t time_ms, struct buf *samples)
 {
     const struct rule *r = s->rule;
-    struct history h = {samples, time_ms, time_ms - r->offset_ms};
+    struct history h = {samples, time_ms, rule_sample_ms(r, time_ms)};
     const struct alert_source source = {.id = r->id,
+                                        .origin = origin_of(a),
+                                        .is_partial = is_partial,
                                         .every_ms = r->every_ms,
                                         .for_ms = r->for_ms,
                                         .keep_ms = seen != NULL ? r->keep_ms : 0,
@@ -118,6 +147,7 @@ void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *e
     /* A frequent rule must fail twice, because a failover may cause one error. */
     char *receivers = mem_format("%s,%s", r->receivers, a->receivers->health);
     const struct alert_source source = {.id = ~r->id,
+                                        .origin = origin_of(a),
                                         .every_ms = r->every_ms,
                                         .for_ms = r->every_ms <= 5L * RULE_EVERY_MS ? 1 : 0,
                                         .receivers = receivers};
@@ -146,10 +176,10 @@ static void free_states(struct rule_states *s)
 static void retire(struct alerting *a, struct rule_state *s)
 {
     struct buf samples = {0};
-    rule_state_update(a, s, NULL, a->now_ms, &samples);
+    rule_state_update(a, s, NULL, false, a->now_ms, &samples);
     rule_state_conclude(a, s, "");
     /* The markers precede the first samples of a rule that takes over these series. */
-    sightings_put_stale(&samples, &s->recorded, &nothing, a->now_ms - s->rule->offset_ms - 1);
+    sightings_put_stale(&samples, &s->recorded, &nothing, rule_sample_ms(s->rule, a->now_ms) - 1);
     if (samples.size > 0) {
         rule_runs_write(a->runs, s->rule, &samples);
     }
@@ -165,10 +195,12 @@ static void schedule(struct scheduler *s, const struct rule_list *rules)
             const struct rule *r = rules->items[i];
             jobs[count++] = (struct scheduled_job){
                 .key = key,
+                .lane_key = hash64(bytes_str(r->database)),
                 .every_ms = r->is_continuous ? RULE_CONTINUOUS_EVERY_MS_MIN : r->every_ms,
                 .catches_up = r->is_continuous,
                 .first = i};
         }
+        jobs[count - 1].records |= rules->items[i]->records && !rules->items[i]->is_paused;
         jobs[count - 1].count++;
     }
     scheduler_set(s, jobs, count);

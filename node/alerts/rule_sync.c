@@ -8,14 +8,10 @@
 #include "node/sql/sql_server.h"
 #include "tsdb/catalog/catalog.h"
 
-enum {
-    POLL_MS = 500,
-    BEAT_MS = 60 * 1000,
-    SHORT_OUTAGE_MS = 60 * 1000,
-    HOLD_MS = 2 * 60 * 1000,
-    LONG_OUTAGE_MS = 3600 * 1000,
-    FAILURES_BEFORE_SENDING = 3,
-};
+enum { POLL_MS = 500, FAILURES_BEFORE_SENDING = 3 };
+
+/* The next leader records again from the last heartbeat, so recording rules make it more frequent. */
+enum { RECORDING_BEAT_MS = 5 * 1000 };
 
 /* What one task is given, and what it finds. */
 struct round {
@@ -44,9 +40,9 @@ struct rule_sync {
     uint64_t owner; /* new at each load */
     uint64_t rules_serial, loaded_serial;
 
-    uint64_t applied_index;                 /* at the start of the last round */
-    bool has_beat;                          /* the stored mark says that rules run */
-    int64_t poll_ms, beat_due_ms, alive_ms; /* monotonic */
+    uint64_t applied_index;       /* at the start of the last round */
+    bool has_beat;                /* the stored mark says that rules run */
+    int64_t poll_ms, beat_due_ms; /* monotonic */
     unsigned failure_count;
 };
 
@@ -139,17 +135,6 @@ static void clear_round(struct round *r)
     *r = (struct round){0};
 }
 
-/* Senders need time to deliver what they have buffered, and until then every device looks silent. */
-static void note_outage(struct alerting *a, int64_t outage_ms)
-{
-    for (size_t i = 0; outage_ms > SHORT_OUTAGE_MS && i < a->rules.count; i++) {
-        a->rules.states[i].held_until_ms = a->monotonic_ms + HOLD_MS / a->speed;
-    }
-    if (outage_ms > LONG_OUTAGE_MS) {
-        alert_ledger_restart(&a->rules.ledger, a->now_ms);
-    }
-}
-
 static void take_reads(struct rule_sync *s)
 {
     struct alerting *a = s->alerting;
@@ -159,15 +144,18 @@ static void take_reads(struct rule_sync *s)
     if (r->has_rules) {
         s->rules_serial = r->marks[STORE_RULES].serial;
         s->applied_index = 0; /* the next round looks for orphans among these rules */
+        s->beat_due_ms = 0;   /* so that no later leader computes new rules for earlier times */
         rule_states_replace(a, &r->rules);
         net_wake_send(&a->wake);
     }
     if (r->loads) {
         s->loaded_serial = mark.serial;
         s->owner = io_entropy_u64(a->service->io) >> 1 | 1;
-        s->beat_due_ms = 0;
         rule_states_load_alerts(a, buf_bytes(&r->alerts));
-        note_outage(a, s->has_beat ? a->now_ms - mark.beat_ms - BEAT_MS : 0);
+    }
+    if (r->loads && s->has_beat) {
+        outage_watch_note_takeover(&a->outages, mark.beat_ms, a->monotonic_ms, a->now_ms);
+        rule_states_wait(a, mark.beat_ms, a->now_ms - mark.beat_ms - OUTAGE_BEAT_MS);
     }
 }
 
@@ -203,7 +191,7 @@ static void take_result(struct rule_sync *s)
         alert_ledger_release(&a->rules.ledger, &r->batch);
     }
     if (r->is_committed) {
-        s->beat_due_ms = a->monotonic_ms + BEAT_MS;
+        s->beat_due_ms = a->monotonic_ms + OUTAGE_BEAT_MS;
     } else {
         alert_ledger_return_changes(&a->rules.ledger, &r->batch);
     }
@@ -234,7 +222,9 @@ static void start_if_due(struct rule_sync *s)
     struct round *r = &s->round;
     uint64_t index = member_applied_index(a->service->member);
     bool runs_rules = a->rules.count > 0;
-    bool beats = runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms);
+    int64_t advance_ms = a->rules.has_recorded ? OUTAGE_BEAT_MS - RECORDING_BEAT_MS : 0;
+    bool beats =
+        runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms - advance_ms);
     bool commits = a->rules.is_loaded && (beats || !TAILQ_EMPTY(&a->rules.ledger.changes));
     bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0;
     bool is_due = (commits && s->failure_count == 0) || (polls && a->monotonic_ms >= s->poll_ms);
@@ -246,7 +236,8 @@ static void start_if_due(struct rule_sync *s)
     r->generation = a->rules.generation;
     r->loads = !a->rules.is_loaded;
     r->commits = commits;
-    r->beat_ms = runs_rules ? a->now_ms : 0;
+    a->rules.has_recorded &= !commits;
+    r->beat_ms = runs_rules ? scheduler_progress_ms(&a->rules.scheduler, a->now_ms) : 0;
     alert_ledger_take_changes(&a->rules.ledger, &r->batch, &r->changes);
     s->is_running = true;
     sql_task_init(&s->task, &(struct sql_task_options){
@@ -266,8 +257,6 @@ void rule_sync_advance(struct rule_sync *s)
 {
     struct alerting *a = s->alerting;
     bool is_current = s->round.generation == a->rules.generation;
-    note_outage(a, a->monotonic_ms - s->alive_ms); /* the process may have been frozen */
-    s->alive_ms = a->monotonic_ms;
     if (s->is_running && !is_current) {
         sql_task_cancel(&s->task);
     }

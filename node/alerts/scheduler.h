@@ -3,7 +3,12 @@
  *
  * A job runs once when it is added, and then at the multiples of its interval, shifted by its key.
  * So jobs are spread over time, and every node chooses the same times. A job never runs beside
- * itself. Runs that it misses are skipped and counted. */
+ * itself. Runs that it misses are skipped and counted.
+ *
+ * The jobs of one database form a lane, which has slots of its own. After an outage, a lane waits.
+ * It then repeats the missed times of the jobs that record, in the order of those times:
+ *
+ *   RUNNING ── scheduler_wait() ──► WAITING ── resume_ms ──► CATCHING UP ──► RUNNING */
 #ifndef TIDEMARK_NODE_ALERTS_SCHEDULER_H
 #define TIDEMARK_NODE_ALERTS_SCHEDULER_H
 
@@ -11,38 +16,71 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { SCHEDULER_RUNNING_MAX = 2 };
+enum {
+    SCHEDULER_RUNNING_MAX = 16,
+    SCHEDULER_LANE_RUNNING_MAX = 2, /* a second job starts only while half of all slots are free */
+    SCHEDULER_CATCH_UP_MS_MAX = 60 * 1000, /* the other jobs of the lane wait meanwhile */
+    /* Catching up reaches back by the longer of these. */
+    SCHEDULER_PAST_MS = 3600 * 1000,
+    SCHEDULER_PAST_RUNS = 60,
+};
 
 struct scheduled_job {
-    uint64_t key; /* a hash that identifies the job */
+    uint64_t key;      /* a hash that identifies the job */
+    uint64_t lane_key; /* a hash of its database */
     int64_t every_ms;
-    /* The job makes up for missed runs itself, which may take long. So only one such job runs at a
-     * time. Its times are not shifted. */
+    bool records;
+    /* The job makes up for missed runs itself, which may take long. Its times are not shifted. */
     bool catches_up;
     size_t first, count; /* for the owner */
     int64_t due_ms;      /* 0: at once */
+    int64_t owed_ms;     /* the first time that it has missed in an outage; 0: none */
+    size_t lane;
     uint64_t missed_count;
+};
+
+struct scheduler_lane {
+    uint64_t key;
+    int64_t resume_ms;   /* 0: it is running */
+    int64_t since_ms;    /* when the outage began */
+    int64_t deadline_ms; /* of catching up; 0: that has not begun */
+    int64_t goal_ms;     /* the present at the start of this pass over the missed times */
+    int64_t lag_ms;      /* how far behind it was then */
+};
+
+struct scheduler_slot {
+    uint64_t key, lane_key;
+    int64_t time_ms;
+    bool records, catches_up;
 };
 
 /* Starts as {0}. */
 struct scheduler {
     struct scheduled_job *jobs; /* sorted by key */
     size_t count;
-    uint64_t running[SCHEDULER_RUNNING_MAX]; /* keys */
+    struct scheduler_lane *lanes;
+    size_t lane_count;
+    struct scheduler_slot running[SCHEDULER_RUNNING_MAX];
     size_t running_count;
-    bool is_catching_up; /* such a job runs, and has the following key */
-    uint64_t catching_key;
     uint64_t missed_count;
 };
 
-/* Replaces the jobs, and takes the array. A job whose key and interval stay keeps its times. With
- * no jobs, the scheduler holds no memory. */
+/* Replaces the jobs, and takes the array, in which the jobs of a lane are adjacent. A job whose key
+ * and interval stay keeps its times. With no jobs, the scheduler holds no memory. */
 void scheduler_set(struct scheduler *s, struct scheduled_job *jobs, size_t count);
 struct scheduled_job *scheduler_find(const struct scheduler *s, uint64_t key); /* or NULL */
 /* Starts the job that has waited longest, and sets the time that its run stands for. Returns NULL
  * if no job may start. */
 const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms, int64_t *time_ms);
 void scheduler_finish(struct scheduler *s, uint64_t key);
+
+/* Makes all lanes wait until 'resume_ms'. A job that has not run yet has missed the times from
+ * 'since_ms' on. */
+void scheduler_wait(struct scheduler *s, int64_t since_ms, int64_t resume_ms);
+/* Whether the job's lane waits or catches up. A run that starts then stands for a missed time. */
+bool scheduler_is_behind(const struct scheduler *s, const struct scheduled_job *job);
+/* Returns the time before which no lane waits for anything, and no job has anything to record. */
+int64_t scheduler_progress_ms(const struct scheduler *s, int64_t now_ms);
 /* Follows a jump of the clock, so that no job waits longer or counts missed runs. */
 void scheduler_shift(struct scheduler *s, int64_t jump_ms);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* SHOW RULES, SHOW ALERTS, SHOW HEALTH ALERTS, SHOW RECEIVERS and test_receiver(). */
-#include "base/hash.h"
 #include "base/text/duration.h"
 #include "base/text/json_writer.h"
 #include "influxql/influxql_hooks.h"
@@ -202,9 +201,9 @@ static void send_test(struct sql_context *c, size_t url)
     labels_set(&annotations, bytes_str("summary"), bytes_str("This is a test of the receiver"));
     struct alert a = {.labels = buf_bytes(&labels),
                       .annotations = buf_bytes(&annotations),
-                      .fingerprint = hash64(buf_bytes(&labels)),
                       .fired_ms = io_wall_us(c->settings->io) / 1000};
-    const struct alert_batch batch = {.items = &(struct alert_item){&a, ALERT_FIRING}, .count = 1};
+    const struct alert_batch batch = {
+        .items = &(struct alert_item){.alert = &a, .phase = ALERT_FIRING}, .count = 1};
     notification_put(&all->urls[url], &batch, a.fired_ms, &body);
     if (sender_post_once(c->settings->io, all, url, buf_bytes(&body), &e) != ERR_OK) {
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "cannot notify \"%s\": %s",

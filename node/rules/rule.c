@@ -100,6 +100,17 @@ uint64_t rule_group_key(const struct rule *r)
     return hash128_chain(h, bytes_str(r->group)).low;
 }
 
+int64_t rule_sample_ms(const struct rule *r, int64_t run_ms)
+{
+    int64_t time_ms = run_ms - r->offset_ms;
+    return time_ms % 2 == 0 ? time_ms : time_ms - 1;
+}
+
+size_t rule_alerts_max(const struct rule *r)
+{
+    return r->limit > 0 ? (size_t)r->limit : RULE_ALERTS_MAX;
+}
+
 void rule_list_add(struct rule_list *l, struct rule *r)
 {
     l->items =

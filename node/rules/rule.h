@@ -15,9 +15,10 @@
 enum {
     RULES_MAX = 10000, /* in a cluster */
     RULES_OF_DATABASE_MAX = 2000,
-    RULE_SIZE_MAX = 32 * LIMIT_KIB, /* encoded */
-    RULE_PAIRS_MAX = 64,            /* labels, and annotations */
-    RULE_ALERTS_MAX = 1000,
+    RULE_SIZE_MAX = 32 * LIMIT_KIB,          /* encoded */
+    RULE_PAIRS_MAX = 64,                     /* labels, and annotations */
+    RULE_ALERTS_MAX = 1000,                  /* of a rule without a limit of its own */
+    RULE_EXCESS_MAX = 10000,                 /* rows beyond that limit that a run still reads */
     RULE_RECORDED_SIZE_MAX = 32 * LIMIT_MIB, /* the series of one run */
     RULE_EVERY_MS_MIN = 100,
     RULE_EVERY_MS = 60 * 1000,
@@ -62,6 +63,11 @@ struct rule *rule_ref(struct rule *r);
 void rule_unref(struct rule *r); /* NULL is fine */
 /* Equal for the rules of one group. */
 uint64_t rule_group_key(const struct rule *r);
+/* Returns the time at which a run evaluates PromQL and records its samples. It is even, and stale
+ * markers take the millisecond before it. So a marker never replaces the sample of any rule. */
+int64_t rule_sample_ms(const struct rule *r, int64_t run_ms);
+/* Returns how many alerts the rule may have. */
+size_t rule_alerts_max(const struct rule *r);
 
 void rule_list_add(struct rule_list *l, struct rule *r); /* takes the reference */
 /* Sorts by database, file and position, so that the rules of a group are adjacent. */

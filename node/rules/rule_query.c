@@ -3,6 +3,7 @@
 #include "node/rules/rule_query.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "ingest/prometheus/remote_histogram.h"
 #include "promql/evaluation/promql_evaluation.h"
@@ -10,6 +11,7 @@
 #include "sql/core/sql_remarks.h"
 #include "sql/core/sql_strings.h"
 #include "sql/planner/sql_plan.h"
+#include "sql/session/sql_confinement.h"
 #include "sql/types/sql_text.h"
 
 #define PRESENT bytes_str("1") /* the value of a label of which only the name matters */
@@ -23,21 +25,25 @@ struct evaluation {
     struct alert_templates *templates; /* NULL before the first alert */
 };
 
-static void check_limits(struct evaluation *v, size_t item_size)
+/* Returns whether the result takes another item. A part of the recorded series would give wrong
+ * sums, so a recording rule fails instead. */
+static bool has_room(struct evaluation *v, size_t item_size)
 {
-    const struct rule *r = v->q->rule;
-    uint64_t limit = r->records ? UINT64_MAX : RULE_ALERTS_MAX;
-    limit = r->limit > 0 && r->limit < limit ? r->limit : limit;
-    if (v->q->seen.count >= limit || v->q->seen.size > RULE_RECORDED_SIZE_MAX) {
+    struct rule_query *q = v->q;
+    const struct rule *r = q->rule;
+    bool is_full = q->seen.size > RULE_RECORDED_SIZE_MAX;
+    if (r->records && (is_full || (r->limit > 0 && q->seen.count >= r->limit))) {
         promql_fail(&v->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "the query gives more than %zu %s; aggregate them, or narrow the query",
-                    v->q->seen.count, r->records ? "series" : "alerts");
+                    "the query gives more than %zu series; aggregate them, or narrow the query",
+                    q->seen.count);
     }
-    if (!r->records && item_size > TEMPLATE_OUTPUT_SIZE_MAX) {
-        promql_fail(&v->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
-                    "the labels and annotations of an alert have more than %d bytes; shorten them",
-                    TEMPLATE_OUTPUT_SIZE_MAX);
+    if (r->records) {
+        return true;
     }
+    q->is_cut =
+        is_full || q->seen.count + q->oversized_count >= rule_alerts_max(r) + RULE_EXCESS_MAX;
+    q->oversized_count += item_size > TEMPLATE_OUTPUT_SIZE_MAX ? 1 : 0;
+    return !q->is_cut && item_size <= TEMPLATE_OUTPUT_SIZE_MAX;
 }
 
 static void add(struct evaluation *v, struct bytes own_labels, struct promql_sample sample)
@@ -66,9 +72,10 @@ static void add(struct evaluation *v, struct bytes own_labels, struct promql_sam
         labels_set(&labels, LABEL_DATABASE, bytes_str(r->database));
         alert_templates_annotate(v->templates, row, labels.size, &detail);
     }
-    check_limits(v, labels.size + detail.size);
-    sightings_add(&v->q->seen,
-                  (struct sighting){buf_bytes(&labels), buf_bytes(&detail), sample.value});
+    if (has_room(v, labels.size + detail.size)) {
+        sightings_add(&v->q->seen,
+                      (struct sighting){buf_bytes(&labels), buf_bytes(&detail), sample.value});
+    }
     buf_deinit(&labels);
     buf_deinit(&detail);
 }
@@ -84,7 +91,7 @@ static struct bytes keep(struct bytes text)
 struct instant_query {
     struct promql_request request;
     bool only_checks;
-    struct sql_list series;
+    struct promql_result result;
 };
 
 static void attempt_query(struct sql_arena *a, void *query)
@@ -96,7 +103,7 @@ static void attempt_query(struct sql_arena *a, void *query)
                     "the query of a rule must give an instant vector or a scalar");
     }
     if (!q->only_checks) {
-        q->series = promql_evaluate(a, &q->request, root).series;
+        q->result = promql_evaluate(a, &q->request, root);
     }
 }
 
@@ -108,7 +115,10 @@ static struct sql_list evaluate(struct evaluation *v, const char *text, int64_t 
                                           .lookback_ms = PROMQL_LOOKBACK_MS},
                               .only_checks = v->q->only_checks};
     promql_run_attempts(&v->arena, attempt_query, &q);
-    return q.series;
+    if (q.result.omission != NULL) {
+        (void)snprintf(v->q->omission, sizeof v->q->omission, "%s", q.result.omission);
+    }
+    return q.result.series;
 }
 
 static void run_promql(struct evaluation *v)
@@ -126,7 +136,7 @@ static void run_promql(struct evaluation *v)
         time_ms = llround(promql_at(last.items[0], 0).value * 1000);
     }
     struct sql_list series = evaluate(v, q->rule->query, time_ms);
-    for (uint32_t i = 0; i < series.count; i++) {
+    for (uint32_t i = 0; i < series.count && !q->is_cut; i++) {
         const struct promql_series *s = series.items[i];
         if (i == 0) {
             q->labels = keep(s->labels);
@@ -265,8 +275,8 @@ static void run_sql(struct evaluation *v)
     bool was_paused = sql_guard_pause();
     v->cursor = sql_cursor_open(&v->context, query, v->view, NULL);
     sql_guard_resume(was_paused);
-    for (struct sql_batch batch; sql_cursor_next(v->cursor, &batch);) {
-        for (size_t row = 0; row < batch.row_count; row++) {
+    for (struct sql_batch batch; !v->q->is_cut && sql_cursor_next(v->cursor, &batch);) {
+        for (size_t row = 0; row < batch.row_count && !v->q->is_cut; row++) {
             add_row(v, query, batch, row);
         }
     }
@@ -290,7 +300,8 @@ bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
     struct evaluation v = {.q = q, .arena.context = &v.context, .view = view};
     CHECK(strcmp(settings->database, q->rule->database) == 0);
     bool was_paused = sql_guard_pause();
-    sql_context_init(&v.context, settings, sql_view_catalog(view));
+    const struct sql_settings confined = sql_confinement_begin(settings);
+    sql_context_init(&v.context, &confined, sql_view_catalog(view));
     v.context.view = view;
     (void)sql_guard_run(&v.context, run_guarded, &v);
     sql_cursor_close(v.cursor);
@@ -303,8 +314,40 @@ bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
     q->error.position = 0;
     sql_arena_deinit(&v.arena);
     sql_context_deinit(&v.context);
+    sql_confinement_end(settings);
     sql_guard_resume(was_paused);
     return q->error.state[0] == '\0';
+}
+
+bool rule_query_is_partial(const struct rule_query *q)
+{
+    return q->is_cut || q->oversized_count > 0 || q->omission[0] != '\0';
+}
+
+void rule_query_describe_shortfall(const struct rule_query *q, size_t count,
+                                   char dst[SQL_ERROR_TEXT_SIZE])
+{
+    const struct rule *r = q->rule;
+    dst[0] = '\0';
+    if (q->omission[0] != '\0') {
+        (void)snprintf(dst, SQL_ERROR_TEXT_SIZE, "%.290s; %slimit the query to recent times",
+                       q->omission, r->records ? "" : "so that its alerts can resolve, ");
+    } else if (q->oversized_count > 0) {
+        (void)snprintf(dst, SQL_ERROR_TEXT_SIZE,
+                       "the labels and annotations of an alert have more than %d bytes, so it is "
+                       "left out and no alert resolves; shorten them",
+                       TEMPLATE_OUTPUT_SIZE_MAX);
+    } else if (q->is_cut) {
+        (void)snprintf(dst, SQL_ERROR_TEXT_SIZE,
+                       "the query gives more than %zu alerts, so some are left out and none "
+                       "resolves; aggregate them, or raise the rule's LIMIT",
+                       count);
+    } else if (!r->records && count > rule_alerts_max(r)) {
+        (void)snprintf(dst, SQL_ERROR_TEXT_SIZE,
+                       "the query gives %zu alerts, and new ones beyond %zu are left out; "
+                       "aggregate them, or raise the rule's LIMIT",
+                       count, rule_alerts_max(r));
+    }
 }
 
 void rule_query_deinit(struct rule_query *q)

@@ -16,6 +16,8 @@ struct rule_query {
 
     struct sightings seen;  /* sorted */
     struct sql_error error; /* if it is set, 'seen' is incomplete */
+    bool is_cut;            /* the query has more alerts than a run reads */
+    size_t oversized_count; /* alerts that are left out for their size */
     struct bytes labels;    /* an example of the labels that the query gives */
     struct bytes relations; /* as in struct rule */
     /* A computed integer column of a query without the column "value", or empty. */
@@ -24,9 +26,15 @@ struct rule_query {
     struct alert_template_fault template_fault;
 };
 
-/* Reads 'view' with the rights and limits of 'settings'. Returns false if q->error is set. */
+/* Reads 'view' with the limits of 'settings'. Of their user's rights, the query has only those that
+ * every reader of the rule has. Returns false if q->error is set. */
 bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
                     struct tsdb_view *view);
+/* Whether an alert may be missing from the result although its condition holds. */
+bool rule_query_is_partial(const struct rule_query *q);
+/* Says what a result lacks, or gives "". 'count' is the number of its rows. */
+void rule_query_describe_shortfall(const struct rule_query *q, size_t count,
+                                   char dst[SQL_ERROR_TEXT_SIZE]);
 void rule_query_deinit(struct rule_query *q);
 
 #endif

@@ -219,14 +219,18 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     struct rule_query q = {.rule = &r,
                            .time_ms = (s->now / 1000000) - r.offset_ms,
                            .only_checks = r.file[0] != '\0' || is_imported(x)};
+    char shortfall[SQL_ERROR_TEXT_SIZE];
     bool ok = rule_query_run(&q, s, view);
+    rule_query_describe_shortfall(&q, q.seen.count, shortfall);
     if (!ok && is_imported(x)) {
         WARN(x, "rule \"%s\" will fail: %s", r.name, q.error.message);
     } else if (!ok) {
         sql_fail(x->context, q.error.state, "rule \"%s\": %s", r.name, q.error.message);
         sql_hint(x->context, "%s", q.error.hint);
-    } else if (q.omission[0] != '\0') {
-        WARN(x, "rule \"%s\": %s", r.name, q.omission);
+    } else if (q.oversized_count > 0) {
+        sql_fail(x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "rule \"%s\": %s", r.name, shortfall);
+    } else if (shortfall[0] != '\0') {
+        WARN(x, "rule \"%s\": %s", r.name, shortfall);
     }
     r.relations = q.relations;
     add_encoded(e, &r);
@@ -359,6 +363,23 @@ static void plan_continuous(void *check)
     }
 }
 
+/* Returns a database other than 'own' that the statement reads, or NULL. */
+static const char *find_foreign_source(struct sql_arena *a, const struct influxql_statement *top,
+                                       const char *own)
+{
+    struct sql_list sources = {0};
+    sql_list_extend(a, &sources, top->sources);
+    for (uint32_t i = 0; i < sources.count; i++) {
+        const struct influxql_source *source = sources.items[i];
+        if (source->subquery != NULL) {
+            sql_list_extend(a, &sources, source->subquery->sources);
+        } else if (source->database != NULL && strcmp(source->database, own) != 0) {
+            return source->database;
+        }
+    }
+    return NULL;
+}
+
 static void check_continuous(struct sql_execution *x, struct rule *r)
 {
     struct sql_context c;
@@ -367,6 +388,9 @@ static void check_continuous(struct sql_execution *x, struct rule *r)
     sql_context_init(&c, x->context->settings, x->context->catalog);
     (void)sql_guard_run(&c, plan_continuous, &k);
     const char *target = k.run.statement != NULL ? k.run.statement->target->database : NULL;
+    const char *source = k.run.statement != NULL
+                             ? find_foreign_source(x->arena, k.run.statement, r->database)
+                             : NULL;
     if (is_imported(x) && target != NULL && strcmp(target, r->database) != 0) {
         /* A copy under another name must not write into its original. */
         r->is_paused = true;
@@ -374,6 +398,13 @@ static void check_continuous(struct sql_execution *x, struct rule *r)
              "continuous query \"%s\" is paused, because it writes into database \"%s\"; replace "
              "it, or run ALTER ALERT ... RESUME",
              r->name, target);
+    } else if (is_imported(x) && source != NULL) {
+        /* It now runs as another user, who may read more than its author did. */
+        r->is_paused = true;
+        WARN(x,
+             "continuous query \"%s\" is paused, because it would copy rows of database \"%s\" "
+             "with your privileges; replace it as its author",
+             r->name, source);
     } else if (sql_failed(&c) && is_imported(x)) {
         WARN(x, "continuous query \"%s\" will fail: %s", r->name, c.error.message);
     } else if (sql_failed(&c)) {

@@ -24,7 +24,7 @@ enum rule_store_table { STORE_RULES = 1, STORE_ALERTS = 2 };
 struct rule_store_mark {
     uint64_t serial;
     uint64_t owner;  /* the runner that changed the alerts last */
-    int64_t beat_ms; /* when it did; 0: no rule was running */
+    int64_t beat_ms; /* the time up to which it had run the rules; 0: no rule was running */
 };
 
 /* As struct influxql_progress. */

@@ -44,6 +44,23 @@ const struct sighting *sightings_sort(struct sightings *s)
     return NULL;
 }
 
+size_t sightings_filter(struct sightings *s,
+                        bool (*keeps)(void *owner, const struct sighting *item), void *owner)
+{
+    size_t before = s->count;
+    s->count = 0;
+    for (size_t i = 0; i < before; i++) {
+        struct sighting item = s->items[i];
+        if (keeps(owner, &item)) {
+            s->items[s->count++] = item;
+        } else {
+            s->size -= item.labels.size + item.detail.size + sizeof item;
+            mem_free((void *)(uintptr_t)item.labels.data);
+        }
+    }
+    return before - s->count;
+}
+
 void sightings_deinit(struct sightings *s)
 {
     for (size_t i = 0; i < s->count; i++) {

@@ -8,6 +8,7 @@
 #include "promql/values/promql_values.h"
 
 #define LABEL_ALERT_NAME bytes_str("alertname")
+#define LABEL_CLUSTER bytes_str("tidemark_cluster")
 #define LABEL_DATABASE bytes_str("tidemark_database")
 
 struct sighting {
@@ -27,6 +28,9 @@ struct sightings {
 void sightings_add(struct sightings *s, struct sighting item); /* copies the texts */
 /* Sorts by the bytes of the labels. Returns an item whose labels occur twice, or NULL. */
 const struct sighting *sightings_sort(struct sightings *s);
+/* Removes the items that keeps() rejects, and returns their number. It asks in their order. */
+size_t sightings_filter(struct sightings *s,
+                        bool (*keeps)(void *owner, const struct sighting *item), void *owner);
 void sightings_deinit(struct sightings *s);
 
 /* Appends a series with one sample to a prometheus.WriteRequest. */

@@ -1,0 +1,231 @@
+# SPDX-License-Identifier: Apache-2.0
+"""No false end and no missed one: limits, expired rows, slow rules, two clusters, and the upgrade.
+
+    test_ends.py PROGRAMS [unittest arguments]
+"""
+
+import re
+import signal
+import time
+import unittest
+
+from alert_case import HOT, PROGRAMS, AlertCase
+from harness import ROOT, SqlCluster, messages, web
+from harness.receiver import Receiver
+from harness.upgrade_cluster import UpgradeCluster, released
+
+
+class Results(AlertCase):
+    def api(self, route="rules", **query):
+        return web.get(self.nodes.https[0], f"/prometheus/defaultdb/api/v1/{route}", query=query)
+
+    def test_what_fits_fires_and_keeps_its_place(self):
+        self.start()
+        self.sql("INSERT INTO t SELECT 'm' || n, 90 FROM generate_series(1, 1001) n")
+        self.sql(f"CREATE ALERT hot EVERY 200ms NOTIFY chat {HOT}")
+        self.assertIn("gives 1001 alerts, and new ones beyond 1000 are left out", self.notices)
+        self.message("TidemarkRuleFailing", rule="hot")
+        self.wait("1000 alerts", lambda: len(self.chat.alerts("hot")) == 1000)
+        self.put("a", 90)  # it sorts before all that fire
+        self.wait("a run", lambda: "1002" in self.shown("SHOW RULES", alerts="1000")["error"])
+        self.put("m1", 0)
+        self.message("hot", device="a")
+        self.assertEqual([a["labels"]["device"] for a in self.chat.alerts("hot", "resolved")],
+                         ["m1"])
+        self.sql(f"CREATE OR REPLACE ALERT hot EVERY 200ms LIMIT 5000 NOTIFY chat {HOT}")
+        self.shown("SHOW RULES", alerts="1001", state="ok")
+        self.message("TidemarkRuleFailing", "resolved")
+
+        self.sql("INSERT INTO t SELECT 'b' || n, 90 FROM generate_series(1, 15000) n")
+        self.wait("a cut", lambda: "none resolves" in (self.shown("SHOW RULES")["error"] or ""))
+        self.sql("DELETE FROM t")
+        self.wait("the end", lambda: [b for b in self.chat.bodies if b["status"] == "resolved"
+                                      and b["groupLabels"]["alertname"] == "hot"])
+        self.assertEqual((len(self.chat.alerts("hot", "firing")),
+                          len(self.chat.alerts("hot", "resolved"))), (5001, 5001))
+
+    def test_an_alert_that_is_too_large_hides_no_other(self):
+        self.start()
+        self.sql("CREATE ALERT a EVERY 100ms NOTIFY chat AS "
+                 "SELECT repeat(device, value::int) AS text FROM t")
+        self.sql("INSERT INTO t VALUES ('a', 20000), ('b', 1)")
+        self.message("a", text="b")
+        self.assertIn("shorten them",
+                      self.shown("SHOW RULES", state="failing", alerts="1")["error"])
+
+    def test_the_api_has_right_states_and_says_that_it_is_short(self):
+        self.start()
+        for name in "abc":
+            self.sql(f"CREATE ALERT {name} LABELS (team = '{name}', host = '{{{{ $labels.n }}}}') "
+                     f"ANNOTATIONS (text = '{'x' * 1500}') "
+                     "AS SELECT generate_series(1, 1000)::text AS n")
+            self.shown("SHOW RULES", name=name, alerts="1000")
+
+        def rules(**query):
+            body = self.api(**query).check().json()
+            return body.get("warnings"), {r["name"]: (r["state"], len(r["alerts"]) > 0)
+                                          for g in body["data"]["groups"] for r in g["rules"]}
+
+        warnings = ["the list is incomplete, because it exceeds 2 MiB"]
+        self.assertEqual(rules(), (warnings, {"a": ("firing", True), "b": ("firing", True),
+                                              "c": ("firing", False)}))
+        self.assertEqual(self.api("alerts").json()["warnings"], warnings)
+        self.assertEqual(rules(exclude_alerts="true", **{"match[]": '{team=~"b|c", host=""}'}),
+                         (None, {"b": ("firing", False), "c": ("firing", False)}))
+        for query in ({"exclude_alerts": "perhaps"}, {"match[]": "{"}):
+            self.assertEqual(self.api(**query).status, 400, query)
+
+    def test_an_alert_does_not_resolve_because_its_rows_have_expired(self):
+        self.start()
+        self.sql("CREATE TABLE u (ts timestamptz NOT NULL, v float8) TAGS (id text NOT NULL) "
+                 "PRIMARY TAGS (id); ALTER TABLE u KEEP ROWS FOR 100y, 1h FOREVER")
+        self.sql("INSERT INTO u VALUES ('2025-01-01 10:05', 1, 'a'), ('2025-01-01 10:50', 2, 'a'), "
+                 "('2025-01-05 10:00', 3, 'a')")
+        rule = ("CREATE OR REPLACE ALERT spread EVERY 100ms NOTIFY chat AS SELECT id, stddev(v) AS "
+                "value FROM u WHERE ts >= '{}' GROUP BY id HAVING stddev(v) > 0")
+        self.sql(rule.format("2025-01-01"))
+        self.message("spread", id="a")
+        self.sql("SELECT drop_chunks('u', timestamptz '2025-01-02')")
+        failure = self.message("TidemarkRuleFailing", rule="spread")
+        self.assertIn("leaves out the expired rows", failure["annotations"]["summary"])
+        self.sql("INSERT INTO u VALUES ('2025-01-05 10:00', 1, 'b'), ('2025-01-05 11:00', 9, 'b')")
+        self.message("spread", id="b")
+        self.assertEqual(self.chat.alerts("spread", "resolved"), [])
+        self.sql(rule.format("2025-01-05"))
+        self.message("spread", "resolved", id="a")
+        self.shown("SHOW RULES", state="ok")
+
+    def test_a_promql_alert_does_not_resolve_because_its_samples_have_expired(self):
+        self.start()
+        hour = (int(time.time()) // 3600 - 72) * 3600
+        messages.write(self.nodes.https[0], "defaultdb", [messages.Series(
+            {"__name__": "g"}, [((hour + 60 * i) * 1000, i % 2 * 9) for i in range(3)])]).check()
+        self.sql("ALTER TABLE samples KEEP ROWS FOR 100y, 1h FOREVER")
+        self.sql("CREATE ALERT a EVERY 100ms NOTIFY chat AS PROMQL 'stddev_over_time(g[9d]) > 1'")
+        self.message("a")
+        self.sql("SELECT drop_chunks('samples', now() - interval '1 day')")
+        self.message("TidemarkRuleFailing", rule="a")
+        self.assertEqual(self.chat.alerts("a", "resolved"), [])
+
+    def test_the_rules_of_the_manual_see_past_a_row_in_the_future_and_into_history(self):
+        self.start()
+        for table, value, tags in (("cpu", "usage", ["host"]),
+                                   ("readings", "temperature", ["site", "device"])):
+            self.sql(f"CREATE TABLE {table} (ts timestamptz NOT NULL, {value} float8) TAGS "
+                     f"({' text NOT NULL, '.join(tags)} text NOT NULL) PRIMARY TAGS "
+                     f"({', '.join(tags)}); ALTER TABLE {table} KEEP ROWS FOR 100y, 1h FOREVER")
+            for shift, number, name in (("1 year", 20, "hot"), ("-1 hour", 150, "hot"),
+                                        ("-1 year", 20, "retired")):
+                self.sql(f"INSERT INTO {table} VALUES (now() + interval '{shift}', {number}"
+                         + f", '{name}'" * len(tags) + ")")
+            self.sql(f"SELECT drop_chunks('{table}', now() - interval '100 days')")
+        text = "".join((ROOT / "docs" / page).read_text() for page in ("alerts.md", "devices.md"))
+        queries = re.findall(r"^AS (SELECT [^;]*);", text.replace("\n> ", "\n"), re.MULTILINE)
+        self.assertEqual(len(queries), 3)
+        for i, query in enumerate(queries):
+            self.sql(f"CREATE ALERT a{i} NOTIFY chat AS {query}")
+            self.wait(query, lambda: [a for a in self.chat.alerts(f"a{i}")
+                                      if "hot" in a["labels"].values()])
+            self.shown("SHOW RULES", name=f"a{i}", state="ok")
+
+    def test_a_stale_marker_replaces_no_sample_of_another_rule(self):
+        self.start()
+        switch = time.time() + 2
+        first, second = (f"AS PROMQL 'vector(1) and vector(time()) {sign} {switch}'"
+                         for sign in (">=", "<"))
+        self.sql(f"CREATE RULES f (GROUP g EVERY 100ms (RECORD x OFFSET 0 {first}, "
+                 f"RECORD x OFFSET 0 {second}, ALERT y OFFSET 0 {first}, "
+                 f"ALERT y OFFSET 0 {second}, RECORD seen OFFSET 0 AS PROMQL "
+                 "'count({__name__=~\"x|ALERTS\"}) or vector(0)'))")
+        self.wait("later runs", lambda: self.sql(
+            f"SELECT * FROM promql('timestamp(seen) > {switch + 0.5}')"))
+        self.assertEqual(self.sql("SELECT value FROM promql('min_over_time(seen[1h])')"),
+                         [{"value": "2"}])
+
+    def test_slow_rules_delay_no_other_database(self):
+        self.start()
+        slow = ("EVERY 1h AS SELECT count(*) AS value FROM generate_series(1, "
+                "(SELECT max(value)::int8 FROM t)) n WHERE md5(n::text) = ''")
+        self.put("a", 1)
+        for name in "abc":
+            self.sql(f"CREATE ALERT {name} PAUSED {slow}")
+        self.sql("CREATE DATABASE d")
+        self.put("a", 1e12)
+        for name in "abc":
+            self.sql(f"ALTER ALERT {name} RESUME")
+        running = ("SELECT count(*) AS n FROM pg_stat_activity "
+                   "WHERE application_name = 'rule' AND query ~ 'md5'")
+        self.shown(running, n="2")
+        self.sql("CREATE ALERT quick NOTIFY chat AS SELECT 1 AS value", database="d")
+        self.message("quick")
+        self.assertEqual({row["state"] for row in self.sql("SHOW RULES")}, {"waiting"})
+
+
+class Senders(AlertCase):
+    def test_two_clusters_share_no_labels_and_no_group(self):
+        manager = self.enterContext(Receiver())
+        self.start(1, f"--alertmanager=ops={manager.url}")
+        twin = self.enterContext(SqlCluster(PROGRAMS, 1, self.nodes.flags))
+        for nodes in (self.nodes, twin):
+            nodes.psql("CREATE ALERT a NOTIFY chat, ops AS SELECT 1 AS value")
+        self.wait("both alerts", lambda: len({str(b[0]["labels"]) for b in manager.bodies}) == 2)
+        self.wait("both groups", lambda: len({b["groupKey"] for b in self.chat.bodies}) == 2)
+        self.assertEqual(len({a["fingerprint"] for a in self.chat.alerts("a")}), 2)
+        self.assertIn("tidemark_cluster", self.chat.bodies[0]["commonLabels"])
+
+    def test_two_nodes_share_no_group_of_health_alerts(self):
+        self.start(3, "--notify-health=chat")
+        for node in (0, 1):
+            web.post(self.nodes.https[node], "/write?db=d", "m v=1\nno line")
+            self.message("TidemarkRecordsLost", instance=f"n{node + 1}")
+        self.assertEqual(len({b["groupKey"] for b in self.chat.bodies
+                              if b["groupLabels"]["alertname"] == "TidemarkRecordsLost"}), 2)
+
+
+class Upgrade(AlertCase):
+    def test_no_alert_ends_and_release_0_5_reads_the_new_rows(self):
+        old = released("0.5.0")
+        self.start(3, nodes=UpgradeCluster(old, PROGRAMS))
+        c = self.nodes
+
+        def fire(device, leader):
+            c.lead(leader)
+            self.put(device, 90)
+            alert = self.message("hot", device=device)
+            self.wait("a commit", lambda: all(row["delivery"] == "chat: sent"
+                                              for row in self.sql("SHOW ALERTS")))
+            self.assertEqual(self.chat.alerts("hot", "resolved"), [])
+            return "tidemark_cluster" in alert["labels"]
+
+        def groups(device):
+            return {(body["groupKey"], a["fingerprint"]) for body in self.chat.bodies
+                    for a in body["alerts"] if a["labels"].get("device") == device}
+
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}")
+        self.assertFalse(fire("old", 0))
+        c.restart(1, PROGRAMS)
+        self.assertFalse(fire("mixed", 1))
+        self.assertFalse(fire("back", 2))
+        for node in (0, 2):
+            c.restart(node, PROGRAMS)
+        self.assertTrue(fire("new", 2))
+        for node in (2, 0):
+            c.stop(node, signal.SIGKILL)
+            c.start_with(node, PROGRAMS)
+        self.sql("DELETE FROM t WHERE device <> 'new'")
+        for device in ("old", "mixed", "back"):
+            self.message("hot", "resolved", device=device)
+            self.assertEqual(len(groups(device)), 1)
+        self.put("last", 90)
+        self.message("hot", device="last")
+        self.assertEqual(len(groups("new")), 1)
+
+        since = self.shown("SHOW ALERTS", labels='{"device":"new"}')["since"]
+        c.restart(1, old)
+        c.lead(1)
+        self.shown("SHOW ALERTS", labels='{"device":"new"}', state="firing", since=since)
+        self.sql("DELETE FROM t")
+        self.message("hot", "resolved", device="new")
+
+
+unittest.main()

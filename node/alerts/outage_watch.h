@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Notices when this node could not take writes, and says how long rules wait for the senders.
+ *
+ * A sender doubles its pauses, so it returns at most as long after an outage as that has lasted.
+ * Until then, every device looks silent. Every node keeps this watch, because any may lead next.
+ *
+ * Times are monotonic, unless their name has "wall". The watch does no I/O, and belongs to one
+ * thread. */
+#ifndef TIDEMARK_NODE_ALERTS_OUTAGE_WATCH_H
+#define TIDEMARK_NODE_ALERTS_OUTAGE_WATCH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    OUTAGE_MS_MIN = 2000,         /* a shorter gap is an outage only if the leader changes */
+    OUTAGE_MARGIN_MS = 10 * 1000, /* rules wait this much longer than the outage has lasted */
+    OUTAGE_WAIT_MS_MAX = 120 * 1000,
+    OUTAGE_BEAT_MS = 60 * 1000, /* a leader stores its progress this often */
+};
+
+/* The owner sets the first two fields, and zeroes the rest. */
+struct outage_watch {
+    int64_t speed;          /* tests divide the margin and the longest wait by it */
+    int64_t opened_wall_ms; /* when this process started */
+
+    int64_t commit_wall_ms; /* the last known commit before that */
+    bool has_served;
+    int64_t first_ms, first_wall_ms; /* when it first took writes */
+    int64_t served_ms;               /* when it last did */
+    int64_t waiting_ms, resume_ms;   /* the last wait */
+};
+
+/* Takes the time of the newest commit that the node knows. */
+void outage_watch_note_commit(struct outage_watch *w, int64_t wall_ms);
+/* Call it on each turn in which the node can take writes. Returns the length of the outage that
+ * has just ended, or 0. */
+int64_t outage_watch_note_service(struct outage_watch *w, int64_t now_ms, int64_t wall_ms);
+/* This node takes over the rules. 'beat_wall_ms' is the stored progress of the last leader. */
+void outage_watch_note_takeover(struct outage_watch *w, int64_t beat_wall_ms, int64_t now_ms,
+                                int64_t wall_ms);
+/* Returns how much longer rules must wait. */
+int64_t outage_watch_wait_ms(const struct outage_watch *w, int64_t now_ms);
+
+#endif
