@@ -82,11 +82,10 @@ static enum err_code run_statement(struct load *l, struct bytes statement, bool 
     return code;
 }
 
-/* A user may load rules without the privilege to list them. The node still warns of removed ones. */
 static enum err_code name_files(struct load *l, struct err *e)
 {
     enum err_code code = run_statement(l, bytes_str("SHOW RULES"), false, e);
-    if (code != ERR_OK && code != ERR_INVALID) {
+    if (code != ERR_OK) {
         return code;
     }
     if (flag_text(l->cli->flags, "name") != NULL) {

@@ -7,6 +7,7 @@
 #include <yaml.h>
 
 #include "base/check.h"
+#include "base/text/ascii.h"
 #include "base/text/duration.h"
 #include "base/text/quote.h"
 
@@ -20,6 +21,7 @@ struct reader {
     struct buf *out;
     yaml_document_t document;
     struct err error;
+    size_t error_line; /* from 1; 0: the error has none */
 };
 
 /* A mapping, with the keys that "<<" merges into it. */
@@ -32,8 +34,9 @@ struct fields {
 static void fail(struct reader *r, const yaml_node_t *at, const char *message, const char *subject)
 {
     if (r->error.code == ERR_OK) {
-        (void)err_set(&r->error, ERR_INVALID, "line %zu: %s%.100s", at->start_mark.line + 1,
-                      message, subject);
+        r->error_line = at->start_mark.line + 1;
+        (void)err_set(&r->error, ERR_INVALID, "line %zu: %s%.100s", r->error_line, message,
+                      subject);
     }
 }
 
@@ -44,9 +47,10 @@ static const yaml_node_t *node_at(struct reader *r, int index)
 
 static const char *text_of(struct reader *r, const yaml_node_t *n)
 {
-    if (n->type != YAML_SCALAR_NODE ||
-        strlen((const char *)n->data.scalar.value) != n->data.scalar.length) {
+    if (n->type != YAML_SCALAR_NODE) {
         fail(r, n, "expected a text; put quotes around one that begins with { or [", "");
+    } else if (strlen((const char *)n->data.scalar.value) != n->data.scalar.length) {
+        fail(r, n, "a text cannot have a zero byte", "");
     }
     return r->error.code == ERR_OK ? (const char *)n->data.scalar.value : "";
 }
@@ -174,7 +178,8 @@ static void put_required(struct reader *r, const char *before, const struct fiel
                          const char *key)
 {
     if (get(r, f, key) == NULL) {
-        fail(r, f->node, "missing key ", key);
+        fail(r, f->node, find(r, f, key) < f->count ? "no value for the key " : "missing key ",
+             key);
     }
     put_text(r, before, get(r, f, key));
 }
@@ -202,8 +207,9 @@ static void put_limit(struct reader *r, const yaml_node_t *n)
     }
     const char *p = text_of(r, n);
     for (; *p != '\0' && size + 1 < sizeof plain; p++) {
-        plain[size] = *p != '_' ? *p : '\0';
-        size += *p != '_';
+        if (*p != '_') {
+            plain[size++] = *p;
+        }
     }
     char *end = NULL;
     double limit = strtod(plain, &end);
@@ -346,10 +352,12 @@ static bool read_document(struct reader *r, yaml_parser_t *parser)
     if (yaml_parser_load(parser, &r->document) != 1) {
         const char *problem = parser->problem != NULL ? parser->problem : "out of memory";
         if (parser->error == YAML_READER_ERROR) {
-            (void)err_set(&r->error, ERR_INVALID, "byte %zu: %s", parser->problem_offset, problem);
+            (void)err_set(&r->error, ERR_INVALID,
+                          "byte %zu: %s; save the file as plain text in UTF-8",
+                          parser->problem_offset, problem);
         } else {
-            (void)err_set(&r->error, ERR_INVALID, "line %zu: %s", parser->problem_mark.line + 1,
-                          problem);
+            r->error_line = parser->problem_mark.line + 1;
+            (void)err_set(&r->error, ERR_INVALID, "line %zu: %s", r->error_line, problem);
         }
         return false;
     }
@@ -357,6 +365,40 @@ static bool read_document(struct reader *r, yaml_parser_t *parser)
     put_document(r, root);
     yaml_document_delete(&r->document);
     return root != NULL && r->error.code == ERR_OK;
+}
+
+static bool has_no_break_space(struct bytes line)
+{
+    for (size_t i = 1; i < line.size; i++) {
+        if (line.data[i - 1] == 0xc2 && line.data[i] == 0xa0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Names what editors and web pages put into a line, and what libyaml's message hides. It notices a
+ * no-break space after a key only in the next line. */
+static const char *advise(struct bytes text, size_t line_number)
+{
+    struct bytes line = bytes_str("");
+    struct bytes before = line;
+    for (size_t n = 0; n < line_number && text.size > 0; n++) {
+        const uint8_t *end = memchr(text.data, '\n', text.size);
+        before = line;
+        line = bytes_of(text.data, end != NULL ? (size_t)(end + 1 - text.data) : text.size);
+        text = bytes_of(text.data + line.size, text.size - line.size);
+    }
+    line = ascii_trim_spaces(line);
+    if (bytes_take_prefix(&line, "\t")) {
+        return "; indent with spaces, and not with tabs";
+    }
+    if (bytes_take_prefix(&line, "```")) {
+        return "; remove the lines of Markdown's code fence";
+    }
+    return has_no_break_space(line) || has_no_break_space(before)
+               ? "; this line or the one before has a no-break space (U+00A0), which is no blank"
+               : "";
 }
 
 enum err_code rule_file_read(struct rule_file *f, struct bytes text, struct err *e)
@@ -372,7 +414,9 @@ enum err_code rule_file_read(struct rule_file *f, struct bytes text, struct err 
         more = read_document(&r, &parser);
     }
     yaml_parser_delete(&parser);
-    return r.error.code == ERR_OK ? ERR_OK : err_set(e, ERR_INVALID, "%s", r.error.text);
+    return r.error.code == ERR_OK
+               ? ERR_OK
+               : err_set(e, ERR_INVALID, "%s%s", r.error.text, advise(text, r.error_line));
 }
 
 void rule_file_deinit(struct rule_file *f)

@@ -17,8 +17,10 @@ static char *make_full_path(const struct rule_sources *s, const char *path)
         struct bytes part = bytes_of(p, strcspn(p, "/"));
         p += part.size;
         if (bytes_equal(part, bytes_str(".."))) {
-            while (size > 0 && full[--size] != '/') {
+            while (size > 0 && full[size - 1] != '/') {
+                size--;
             }
+            size -= size > 0;
         } else if (!bytes_equal(part, bytes_str("."))) {
             full[size++] = '/';
             memmove(full + size, part.data, part.size);

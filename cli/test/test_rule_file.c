@@ -48,3 +48,13 @@ TEST(rule_file, empty_and_zero_values_mean_the_default)
     expect_result("groups: [{name: g, limit: 1_000, rules: [{record: r, expr: up}]}]",
                   "LIMIT 1000 AS");
 }
+
+TEST(rule_file, what_editors_and_web_pages_add_is_named)
+{
+    expect_result("groups:\n\t- name: g", "not with tabs");
+    expect_result("```yaml\ngroups: []\n```", "code fence");
+    expect_result("groups:\n- name:\xc2\xa0g\n  rules: []", "no-break space");
+    expect_result("groups: [{name: caf\xe9 }]", "UTF-8");
+    expect_result("groups: [{name: \"\\0\", rules: [{alert: A, expr: up}]}]", "zero byte");
+    expect_result("groups: [{name: g, rules: [{alert: A, expr: ~}]}]", "no value for the key expr");
+}
