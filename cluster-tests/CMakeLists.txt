@@ -40,6 +40,9 @@ cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMA
 cluster_python_test(descriptors operations/descriptors.py)
 cluster_python_test(shared_address operations/shared_address.py)
 cluster_python_test(drill operations/drill.py BUSY)
+cluster_python_test(transfers operations/transfers.py BUSY SKIP_CODE)
+cluster_python_test(transfers.full operations/transfers.py BUSY SKIP_CODE LABELS nightly
+    ENVIRONMENT TIDEMARK_ROUNDS=full)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
 cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)

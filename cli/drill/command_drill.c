@@ -279,8 +279,8 @@ static enum cli_exit ask_consent(struct cli *cli, bool watches)
     }
     if (cli_confirm(cli, watches
                              ? "Write to a scratch database, and let every node read all its rows?"
-                             : "Transfer the leadership to each voter? Open transactions may "
-                               "fail, and every node then reads all its rows.")) {
+                             : "Transfer the leadership to each voter? Writes pause briefly, "
+                               "and every node then reads all its rows.")) {
         return CLI_OK;
     }
     cli_note(cli, "nothing was changed");

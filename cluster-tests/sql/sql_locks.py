@@ -108,22 +108,35 @@ class Locks(unittest.TestCase):
         a.close()
         self.assertEqual(waiter.result(WAIT_SECONDS), "")
 
-    def test_a_failover_closes_or_fails_the_holders_and_serves_the_waiter(self):
+    def test_a_lost_lease_closes_or_fails_the_holders_and_serves_the_waiter(self):
         near, far = self.nodes.followers()
-        leader = 3 - near - far
         idle, block, waiting = self.connect(near), self.connect(near), self.connect(far)
         idle.execute("SELECT pg_advisory_lock(5)")
         block.execute("BEGIN; LOCK t IN ROW EXCLUSIVE MODE; INSERT INTO t VALUES (1, 1, 'lost')")
         waiter = self.start_waiting(waiting, "SELECT pg_advisory_lock(5)")
-        self.nodes.stop(leader, signal.SIGKILL)
-        self.assertEqual(waiter.result(WAIT_SECONDS), "")
+        self.nodes.processes[near].send_signal(signal.SIGSTOP)
+        try:
+            self.assertEqual(waiter.result(WAIT_SECONDS), "")
+        finally:
+            self.nodes.processes[near].send_signal(signal.SIGCONT)
         self.assertTrue(select.select([idle], [], [], WAIT_SECONDS)[0])
         self.assertIn(value(idle, "SELECT 1"), ("40001", "closed"))
         self.assertTrue(idle.closed)
         self.assertEqual(value(block, "COMMIT"), "40001")
         self.assertEqual(value(block, "SELECT count(*) FROM t WHERE k = 'lost'"), 0)
-        self.nodes.start(leader)
         self.nodes.wait("a healthy cluster", self.nodes.healthy)
+
+    def test_a_transfer_keeps_the_holders_and_the_waiter(self):
+        near, far = self.nodes.followers()
+        idle, block, waiting = self.connect(3 - near - far), self.connect(near), self.connect(far)
+        idle.execute("SELECT pg_advisory_lock(8)")
+        block.execute("BEGIN; LOCK t IN ROW EXCLUSIVE MODE; INSERT INTO t VALUES (1, 1, 'kept')")
+        waiter = self.start_waiting(waiting, "SELECT pg_advisory_lock(8)")
+        self.nodes.run("node", "transfer", f"n{far + 1}")
+        self.assertIs(value(block, "SELECT pg_try_advisory_lock(8)"), False)
+        self.assertEqual(value(block, "COMMIT"), "ok")
+        self.assertIs(value(idle, "SELECT pg_advisory_unlock(8)"), True)
+        self.assertEqual(waiter.result(WAIT_SECONDS), "")
 
     def test_a_paused_holder_loses_its_lock_and_commits_nothing(self):
         paused, other = self.nodes.followers()

@@ -4,22 +4,25 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "locks/lock_claims.h"
 #include "locks/lock_stream.h"
 
-enum state { NONE, TAKING, LIVE };
+enum state { NONE, TAKING, LIVE, CLAIMING };
 
 static const unsigned allowed[] = {
     [NONE] = 1U << TAKING,
     [TAKING] = 1U << LIVE | 1U << NONE,
-    [LIVE] = 1U << NONE,
+    [LIVE] = 1U << CLAIMING | 1U << NONE,
+    [CLAIMING] = 1U << CLAIMING | 1U << LIVE | 1U << NONE,
 };
 
 struct lock_client {
     struct lock_client_host host;
     uint64_t leader; /* the known leader, or 0 */
+    uint64_t term;   /* of the last known leader */
     struct lock_client_stats stats;
     uint64_t call_token;
-    TAILQ_HEAD(, lock_call) calls; /* open calls; held back while the state is TAKING */
+    TAILQ_HEAD(, lock_call) calls; /* open calls; held back unless the state is LIVE */
     struct lock_map calls_by_token;
 
     enum state state;
@@ -30,12 +33,14 @@ struct lock_client {
     uint64_t ping_ms;     /* when the next ping is due */
     uint64_t flush_token; /* token of an unanswered FLUSH record, or 0 */
     struct lock_stream stream;
+    struct lock_claims claims;
+    uint64_t index_released; /* the highest log index that a release has reported */
 };
 
 static void set_state(struct lock_client *c, enum state next)
 {
     CHECK((allowed[c->state] & 1U << next) != 0);
-    CHECK((next == LIVE) == (c->stats.lease != 0));
+    CHECK((next == LIVE || next == CLAIMING) == (c->stats.lease != 0));
     c->state = next;
 }
 
@@ -44,6 +49,7 @@ struct lock_client *lock_client_open(const struct lock_client_host *host, uint64
     struct lock_client *c = mem_zalloc(sizeof *c);
     c->host = *host;
     c->token = token_first;
+    c->claims.by_key.seed = token_first;
     TAILQ_INIT(&c->calls);
     return c;
 }
@@ -93,6 +99,11 @@ static bool take_answer(struct lock_client *c, const struct lock_record *answer)
     for (size_t i = 0; i < answer->rest.size; i++) {
         request->granted[i] = answer->rest.data[i] != 0;
     }
+    for (size_t i = 0; answer->code == LOCK_GRANTED && i < request->count; i++) {
+        if (!lists || request->granted[i]) {
+            lock_claims_add(&c->claims, call->session, request->locks[i]);
+        }
+    }
     call->response = (struct lock_response){(enum lock_outcome)answer->code,
                                             (size_t)answer->position, answer->index};
     c->stats.deadlocks += answer->code == LOCK_DEADLOCK ? 1 : 0;
@@ -105,11 +116,13 @@ static bool take_answer(struct lock_client *c, const struct lock_record *answer)
 
 static void lose(struct lock_client *c, const char *why)
 {
-    bool had_lease = c->state == LIVE;
+    bool had_lease = c->stats.lease != 0;
     c->stats.lease = 0;
     c->flush_token = 0;
     set_state(c, NONE);
     lock_stream_deinit(&c->stream);
+    lock_claims_deinit(&c->claims);
+    c->index_released = 0;
     if (had_lease) {
         c->stats.leases_lost++;
         c->host.lease_changed(c->host.context, 0, why);
@@ -138,8 +151,8 @@ static uint64_t expiry_ms(const struct lock_client *c)
 static void check_time(struct lock_client *c, uint64_t now_ms)
 {
     if (now_ms >= expiry_ms(c)) {
-        leave(c, c->state == LIVE ? "the leader did not confirm the lease in time"
-                                  : "the leader did not give this node a lease in time");
+        leave(c, c->state != TAKING ? "the leader did not confirm the lease in time"
+                                    : "the leader did not give this node a lease in time");
     }
 }
 
@@ -155,10 +168,17 @@ static void begin_taking(struct lock_client *c, uint64_t now_ms)
 
 static void begin_lease(struct lock_client *c, const struct lock_message *reply)
 {
+    bool is_new = c->state == TAKING;
     c->stats.lease = reply->lease;
     c->timeout_ms = reply->timeout_ms;
     set_state(c, LIVE);
-    c->host.lease_changed(c->host.context, reply->lease, "");
+    if (is_new) {
+        c->host.lease_changed(c->host.context, reply->lease, "");
+    } else {
+        const struct lock_record end = {.kind = LOCK_RECORD_CLAIMED, .index = c->index_released};
+        lock_claims_put(&c->claims, &c->stream.out);
+        lock_record_put(&c->stream.out, &end, NULL, 0);
+    }
     struct lock_call *call;
     TAILQ_FOREACH(call, &c->calls, in_order)
     {
@@ -166,12 +186,32 @@ static void begin_lease(struct lock_client *c, const struct lock_message *reply)
     }
 }
 
-void lock_client_set_leader(struct lock_client *c, uint64_t node)
+static void begin_claiming(struct lock_client *c, uint64_t now_ms)
+{
+    set_state(c, CLAIMING);
+    c->server = c->leader;
+    c->token++;
+    c->flush_token = 0;
+    c->ping_ms = now_ms;
+    lock_stream_deinit(&c->stream);
+    if (c->timeout_ms == 0) {
+        c->confirmed_ms = now_ms;
+        c->timeout_ms = LOCK_CLIENT_TAKING_MS;
+    }
+}
+
+void lock_client_set_leader(struct lock_client *c, uint64_t node, uint64_t term, uint64_t now_ms)
 {
     c->leader = node;
-    if (c->state != NONE && node != 0 && node != c->server) {
-        lose(c, "another node is now the leader");
+    if (node == 0) {
+        return;
     }
+    if (c->state == TAKING && node != c->server) {
+        lose(c, "another node is now the leader");
+    } else if (c->stats.lease != 0 && (node != c->server || term != c->term)) {
+        begin_claiming(c, now_ms);
+    }
+    c->term = term;
 }
 
 void lock_client_lose(struct lock_client *c, uint64_t node, const char *why)
@@ -191,7 +231,7 @@ void lock_client_linked(struct lock_client *c, uint64_t node)
 
 void lock_client_give_up(struct lock_client *c, uint64_t lease)
 {
-    if (c->state == LIVE && lease == c->stats.lease) {
+    if (lease != 0 && lease == c->stats.lease) {
         leave(c, "a change of a lock holder could not be completed");
     }
 }
@@ -213,21 +253,35 @@ static bool take_records(struct lock_client *c)
     return input == LOCK_STREAM_EMPTY;
 }
 
+/* The leader ignores claims until it makes its offer, so the claim is repeated at once. */
+static void take_offer(struct lock_client *c, uint64_t node, uint64_t lease)
+{
+    if (lease != c->stats.lease) {
+        c->host.send(c->host.context, node, &(struct lock_message){.kind = LOCK_MESSAGE_ENDED});
+    } else if (c->state == CLAIMING) {
+        c->ping_ms = 0;
+    }
+}
+
 /* Checks for expiry first. After a process pause, queued messages may hold grants for a lease
  * that has already ended. */
 void lock_client_receive(struct lock_client *c, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms)
 {
     check_time(c, now_ms);
+    if (message->kind == LOCK_MESSAGE_PING) {
+        take_offer(c, node, message->lease);
+        return;
+    }
     if (c->state == NONE || node != c->server || message->token != c->token) {
         return;
     }
     if (message->kind != LOCK_MESSAGE_REPLY || message->lease == 0 ||
-        (c->state == LIVE && message->lease != c->stats.lease)) {
+        (c->state != TAKING && message->lease != c->stats.lease)) {
         lose(c, "the leader has ended the lease");
         return;
     }
-    if (c->state == TAKING) {
+    if (c->state != LIVE) {
         begin_lease(c, message);
     }
     c->confirmed_ms = message->stamp_ms > c->confirmed_ms ? message->stamp_ms : c->confirmed_ms;
@@ -249,6 +303,7 @@ void lock_client_flush(struct lock_client *c, uint64_t now_ms)
         c->flush_token = 0;
     }
     struct lock_message message = {.token = c->token, .lease = c->stats.lease, .stamp_ms = now_ms};
+    message.timeout_ms = c->state == CLAIMING ? (uint32_t)c->term : 0;
     bool pings = c->timeout_ms != 0 && now_ms >= c->ping_ms;
     if (pings) {
         c->ping_ms = now_ms + LOCK_CLIENT_PING_MS;
@@ -309,7 +364,14 @@ void lock_client_cancel(struct lock_client *c, struct lock_call *call)
 
 void lock_client_release(struct lock_client *c, const struct lock_release *release)
 {
-    if (c->state == LIVE && release->lease == c->stats.lease) {
+    if (release->lease == 0 || release->lease != c->stats.lease) {
+        return;
+    }
+    for (size_t i = 0; i < release->count; i++) {
+        lock_claims_remove(&c->claims, release->session, release->locks[i]);
+    }
+    c->index_released = release->index > c->index_released ? release->index : c->index_released;
+    if (c->state == LIVE) {
         const struct lock_record record = {
             .kind = LOCK_RECORD_RELEASE, .session = release->session, .index = release->index};
         lock_record_put(&c->stream.out, &record, release->locks, release->count);

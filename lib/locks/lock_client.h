@@ -1,9 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A node's side of the lock protocol: its lease, and the requests of its sessions.
  *
- *   NONE ── a request ──► TAKING ── the leader's reply ──► LIVE
- *     ▲─────────────────────┴────────────────────────────────┘
- *        another leader, silence, the leader has ended it, or the node gives it up
+ *   NONE ── a request ──► TAKING ── the leader's reply ──► LIVE ── another term ──► CLAIMING
+ *     ▲                     │                              │  ▲── the new leader's reply ─┤
+ *     └─────────────────────┴──────────────────────────────┴──────────────────────────────┘
+ *                  silence, the leader has ended it, or the node gives it up
+ *
+ * A new leader is told the locks that the sessions hold, and gets their open requests again. From
+ * then on, nothing that an earlier leader sends counts (safety-rules.md L10).
  *
  * A reply confirms the lease as of the moment at which the node sent the message that it answers.
  * The node gives the lease up one timeout after that moment. The leader waits longer, and counts
@@ -64,13 +68,14 @@ struct lock_client_host {
 struct lock_client *lock_client_open(const struct lock_client_host *host, uint64_t token_first);
 void lock_client_close(struct lock_client *c); /* there must be no lease and no open call */
 
-/* Sets the current leader. 0 means unknown, which does not end the lease. */
-void lock_client_set_leader(struct lock_client *c, uint64_t node);
+/* Sets the current leader and its term. 0 means unknown, which does not end the lease. */
+void lock_client_set_leader(struct lock_client *c, uint64_t node, uint64_t term, uint64_t now_ms);
 /* Drops the lease if 'node' granted it, or in any case if 'node' is 0. Call it when the leader
  * has discarded its locks or this node stops. */
 void lock_client_lose(struct lock_client *c, uint64_t node, const char *why);
 /* Reports a new connection to 'node', so that unacknowledged records are resent. */
 void lock_client_linked(struct lock_client *c, uint64_t node);
+/* Handles a REPLY, an ENDED or an offer. */
 void lock_client_receive(struct lock_client *c, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms);
 

@@ -9,14 +9,15 @@
 #include "base/mem.h"
 #include "locks/lock_stream.h"
 
-enum { LINKS_MAX = 2 * LIMIT_NODES_MAX };
+enum { LINKS_MAX = 2 * LIMIT_NODES_MAX, OFFER_MS = 100 };
 
 _Static_assert(LINKS_MAX <= 32, "a set of links is one word");
 
-enum state { ENDED, TAKING, LIVE };
+enum state { ENDED, TAKING, LIVE, OFFERED };
 
 static const unsigned allowed[] = {
-    [ENDED] = 1U << TAKING,
+    [ENDED] = 1U << TAKING | 1U << OFFERED,
+    [OFFERED] = 1U << TAKING | 1U << LIVE | 1U << ENDED,
     [TAKING] = 1U << TAKING | 1U << LIVE | 1U << ENDED,
     [LIVE] = 1U << TAKING | 1U << ENDED,
 };
@@ -35,9 +36,14 @@ struct link {
     struct lock_stream stream;
     uint64_t flush_wanted, flush_asked; /* tokens of the latest FLUSH needed and sent */
     uint64_t index_granted, index_announced;
+    /* Not 0: the lease is inherited, and may have locks that the table lacks. The link ends then. */
+    uint64_t claims_until_ms;
+    uint64_t offer_ms;  /* when the next offer is due */
+    bool claim_refused; /* a claimed lock conflicts with another claim */
 };
 
-/* A NOWAIT or SKIP request that is postponed until other nodes have flushed their releases. */
+/* A request that waits for the claims of inherited leases, or a NOWAIT or SKIP request that waits
+ * until other nodes have flushed their releases. */
 struct deferred {
     TAILQ_ENTRY(deferred) entry;
     struct lock_owner owner;
@@ -49,13 +55,19 @@ struct deferred {
     struct lock locks[];
 };
 
+TAILQ_HEAD(deferred_queue, deferred);
+
 struct lock_server {
     struct lock_server_host host;
     struct lock_table *table;
     struct link links[LINKS_MAX];
     size_t link_count;
-    TAILQ_HEAD(, deferred) deferred;
+    struct deferred_queue deferred; /* waiting for flushes */
     uint64_t flush_token;
+    uint64_t term;
+    size_t unclaimed_count;      /* links with claims_until_ms */
+    struct deferred_queue early; /* waiting until that count is 0 */
+    bool is_claiming;            /* the table's next answer is for a claim */
 };
 
 /* --- links --- */
@@ -108,11 +120,12 @@ static struct link *link_of_message(struct lock_server *s, uint64_t node,
                                     const struct lock_message *message)
 {
     struct link *l = find_link(s, node);
-    if (l != NULL && l->token == message->token) {
+    if (l != NULL && l->state != OFFERED && l->token == message->token) {
         return l;
     }
     /* A slightly lower token marks a delayed message. A restarted node uses a distant token. */
-    bool is_late = l != NULL && l->state != ENDED && l->token - message->token <= UINT32_MAX;
+    bool is_late = l != NULL && (l->state == TAKING || l->state == LIVE) &&
+                   l->token - message->token <= UINT32_MAX;
     if (message->kind != LOCK_MESSAGE_PING || message->lease != 0 || is_late) {
         return NULL;
     }
@@ -130,6 +143,9 @@ static struct link *link_of_message(struct lock_server *s, uint64_t node,
 
 static uint64_t expiry_ms(const struct link *l)
 {
+    if (l->claims_until_ms != 0 && (l->state == OFFERED || l->state == LIVE)) {
+        return l->claims_until_ms;
+    }
     return l->state != ENDED && l->timeout_ms != 0 ? l->heard_ms + l->timeout_ms + l->timeout_ms / 2
                                                    : UINT64_MAX;
 }
@@ -140,6 +156,10 @@ static void on_answer(void *context, const struct lock_answer *answer)
 {
     struct lock_server *s = context;
     struct link *l = &s->links[position_of_lease(s, answer->owner.lease)];
+    if (s->is_claiming) {
+        l->claim_refused |= answer->response.outcome != LOCK_GRANTED;
+        return;
+    }
     if (l->state != LIVE) {
         return;
     }
@@ -175,16 +195,22 @@ static void run_deferred(struct lock_server *s, const struct link *l, uint64_t f
     }
 }
 
-static void drop_deferred(struct lock_server *s, struct lock_owner owner, bool of_whole_lease)
+static void drop_queued(struct deferred_queue *queue, struct lock_owner owner, bool of_whole_lease)
 {
-    for (struct deferred *d = TAILQ_FIRST(&s->deferred), *next; d != NULL; d = next) {
+    for (struct deferred *d = TAILQ_FIRST(queue), *next; d != NULL; d = next) {
         next = TAILQ_NEXT(d, entry);
         if (d->owner.lease == owner.lease &&
             (of_whole_lease || d->owner.session == owner.session)) {
-            TAILQ_REMOVE(&s->deferred, d, entry);
+            TAILQ_REMOVE(queue, d, entry);
             mem_free(d);
         }
     }
+}
+
+static void drop_deferred(struct lock_server *s, struct lock_owner owner, bool of_whole_lease)
+{
+    drop_queued(&s->deferred, owner, of_whole_lease);
+    drop_queued(&s->early, owner, of_whole_lease);
 }
 
 struct rivals {
@@ -204,29 +230,79 @@ static void note_rival(void *context, const struct lock_listing *rival)
     }
 }
 
-static void take_acquire(struct lock_server *s, struct lock_owner owner,
-                         const struct lock_record *record)
+static void submit_request(struct lock_server *s, struct deferred *d)
 {
-    size_t count = record->rest.size / LOCK_ENCODED_SIZE;
-    struct deferred *d = mem_alloc(sizeof *d + count * sizeof d->locks[0]);
-    *d = (struct deferred){.owner = owner,
-                           .token = record->token,
-                           .policy = (enum lock_policy)record->code,
-                           .flush_token = ++s->flush_token,
-                           .count = count};
-    struct cursor in = cursor_of(record->rest);
-    for (size_t i = 0; i < count; i++) {
-        d->locks[i] = lock_read(&in);
-        if (d->policy != LOCK_WAIT) {
-            lock_table_list_rivals(s->table, owner, d->locks[i], note_rival,
-                                   &(struct rivals){s, d});
-        }
+    CHECK(s->unclaimed_count == 0);
+    d->flush_token = ++s->flush_token;
+    for (size_t i = 0; i < d->count && d->policy != LOCK_WAIT; i++) {
+        lock_table_list_rivals(s->table, d->owner, d->locks[i], note_rival, &(struct rivals){s, d});
     }
     if (d->links != 0) {
         TAILQ_INSERT_TAIL(&s->deferred, d, entry);
     } else {
         run_request(s, d);
     }
+}
+
+static struct deferred *read_request(struct lock_owner owner, const struct lock_record *record)
+{
+    size_t count = record->rest.size / LOCK_ENCODED_SIZE;
+    struct deferred *d = mem_alloc(sizeof *d + count * sizeof d->locks[0]);
+    *d = (struct deferred){.owner = owner,
+                           .token = record->token,
+                           .policy = (enum lock_policy)record->code,
+                           .count = count};
+    struct cursor in = cursor_of(record->rest);
+    for (size_t i = 0; i < count; i++) {
+        d->locks[i] = lock_read(&in);
+    }
+    return d;
+}
+
+static void take_acquire(struct lock_server *s, struct lock_owner owner,
+                         const struct lock_record *record)
+{
+    struct deferred *d = read_request(owner, record);
+    if (s->unclaimed_count > 0) {
+        TAILQ_INSERT_TAIL(&s->early, d, entry);
+    } else {
+        submit_request(s, d);
+    }
+}
+
+/* The table has all locks of the link's inherited lease, or that lease has ended. */
+static void end_claims(struct lock_server *s, struct link *l)
+{
+    CHECK(l->claims_until_ms != 0);
+    CHECK(s->unclaimed_count > 0);
+    l->claims_until_ms = 0;
+    if (--s->unclaimed_count > 0) {
+        return;
+    }
+    for (struct deferred *d = TAILQ_FIRST(&s->early), *next; d != NULL; d = next) {
+        next = TAILQ_NEXT(d, entry);
+        TAILQ_REMOVE(&s->early, d, entry);
+        submit_request(s, d);
+    }
+}
+
+/* Takes a record of a link whose claims are not complete. False: the node has broken the protocol. */
+static bool take_claim(struct lock_server *s, struct link *l, const struct lock_record *record)
+{
+    if (record->kind == LOCK_RECORD_CLAIMED) {
+        lock_table_raise_floor(s->table, record->index);
+        end_claims(s, l);
+        return true;
+    }
+    if (record->kind != LOCK_RECORD_CLAIM) {
+        return false;
+    }
+    struct deferred *d = read_request((struct lock_owner){l->lease, record->session}, record);
+    d->policy = LOCK_NOWAIT;
+    s->is_claiming = true;
+    run_request(s, d);
+    s->is_claiming = false;
+    return !l->claim_refused;
 }
 
 static void take_release(struct lock_server *s, struct lock_owner owner,
@@ -245,7 +321,11 @@ static bool take_records(struct lock_server *s, struct link *l)
     enum lock_stream_input input;
     while ((input = lock_stream_next(&l->stream, &record)) == LOCK_STREAM_RECORD) {
         const struct lock_owner owner = {l->lease, record.session};
-        if (record.kind == LOCK_RECORD_FLUSHED) {
+        if (l->claims_until_ms != 0) {
+            if (!take_claim(s, l, &record)) {
+                return false;
+            }
+        } else if (record.kind == LOCK_RECORD_FLUSHED) {
             run_deferred(s, l, record.token);
         } else if (record.kind == LOCK_RECORD_ACQUIRE || record.kind == LOCK_RECORD_RELEASE) {
             drop_deferred(s, owner, false);
@@ -265,6 +345,7 @@ struct lock_server *lock_server_open(const struct lock_server_host *host, uint64
     s->host = *host;
     s->table = lock_table_open(&(struct lock_table_options){on_answer, s, seed, 0});
     TAILQ_INIT(&s->deferred);
+    TAILQ_INIT(&s->early);
     return s;
 }
 
@@ -278,8 +359,36 @@ void lock_server_close(struct lock_server *s)
         lock_stream_deinit(&s->links[i].stream);
     }
     CHECK(TAILQ_EMPTY(&s->deferred));
+    CHECK(TAILQ_EMPTY(&s->early));
     lock_table_close(s->table);
     mem_free(s);
+}
+
+bool lock_server_inherit(struct lock_server *s, const struct lock_inheritance *inherited)
+{
+    CHECK(inherited->lease != 0);
+    CHECK(inherited->until_ms != 0);
+    struct link *l = find_link(s, inherited->node);
+    l = l != NULL ? l : add_link(s, inherited->node);
+    if (l == NULL || l->lease != 0) {
+        return false;
+    }
+    s->term = inherited->term;
+    s->unclaimed_count++;
+    l->lease = inherited->lease;
+    l->claims_until_ms = inherited->until_ms;
+    if (l->state == ENDED) { /* otherwise the node has asked for a new lease, which ends this one */
+        set_state(l, OFFERED);
+    }
+    return true;
+}
+
+void lock_server_unlinked(struct lock_server *s, uint64_t node)
+{
+    struct link *l = find_link(s, node);
+    if (l != NULL && l->claims_until_ms != 0 && (l->state == OFFERED || l->state == LIVE)) {
+        set_state(l, ENDED);
+    }
 }
 
 void lock_server_committed(struct lock_server *s, uint64_t index)
@@ -287,9 +396,34 @@ void lock_server_committed(struct lock_server *s, uint64_t index)
     lock_table_raise_floor(s->table, index);
 }
 
+/* Handles a node's reaction to an offer. Returns whether the message needs no further handling. A
+ * claim counts only in its term, or a node could hold its lease at two leaders. */
+static bool take_reaction(struct lock_server *s, struct link *l, const struct lock_message *message)
+{
+    if (message->kind == LOCK_MESSAGE_ENDED ||
+        (message->kind == LOCK_MESSAGE_LEAVE && message->lease == l->lease)) {
+        set_state(l, ENDED);
+        return true;
+    }
+    if (message->kind == LOCK_MESSAGE_PING && message->lease == l->lease &&
+        message->timeout_ms == (uint32_t)s->term) {
+        set_state(l, LIVE);
+        l->token = message->token;
+        l->timeout_ms = s->host.timeout_ms(s->host.context, l->node);
+        l->stamp_ms = 0;
+        return false;
+    }
+    return message->lease == l->lease;
+}
+
 void lock_server_receive(struct lock_server *s, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms)
 {
+    struct link *known = find_link(s, node);
+    if ((known != NULL && known->state == OFFERED && take_reaction(s, known, message)) ||
+        message->kind == LOCK_MESSAGE_ENDED) {
+        return;
+    }
     struct link *l = link_of_message(s, node, message);
     if (l == NULL || l->state == ENDED ||
         (message->lease != 0 && (l->state != LIVE || message->lease != l->lease))) {
@@ -346,6 +480,10 @@ void lock_server_flush(struct lock_server *s, uint64_t now_ms)
             set_state(l, ENDED);
         } else if (l->state == LIVE) {
             flush_link(s, l, now_ms);
+        } else if (l->state == OFFERED && now_ms >= l->offer_ms) {
+            l->offer_ms = now_ms + OFFER_MS;
+            s->host.send(s->host.context, l->node,
+                         &(struct lock_message){.kind = LOCK_MESSAGE_PING, .lease = l->lease});
         }
     }
 }
@@ -354,7 +492,9 @@ uint64_t lock_server_deadline_ms(const struct lock_server *s)
 {
     uint64_t at = UINT64_MAX;
     for (size_t i = 0; i < s->link_count; i++) {
-        uint64_t resend_ms = lock_stream_deadline_ms(&s->links[i].stream);
+        uint64_t resend_ms = s->links[i].state == OFFERED
+                                 ? s->links[i].offer_ms
+                                 : lock_stream_deadline_ms(&s->links[i].stream);
         at = resend_ms < at ? resend_ms : at;
         at = expiry_ms(&s->links[i]) < at ? expiry_ms(&s->links[i]) : at;
     }
@@ -388,6 +528,9 @@ void lock_server_applied(struct lock_server *s, struct lock_lease_order order, u
         drop_deferred(s, (struct lock_owner){.lease = l->lease}, true);
         lock_table_end_lease(s->table, l->lease, index);
         run_deferred(s, l, UINT64_MAX);
+    }
+    if (l->claims_until_ms != 0) {
+        end_claims(s, l);
     }
     l->lease = order.lease == 0 ? index : 0;
     if (l->lease != 0 && l->state == TAKING) {

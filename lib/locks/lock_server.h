@@ -6,6 +6,11 @@
  *      ▲                                │                                                 │
  *      └────────────────────────────────┴──────────── a newer token ──────────────────────┘
  *
+ *   OFFERED ── its node claims it ──► LIVE; it ends or is replaced as a LIVE one is
+ *
+ * A lease of an earlier leader begins as OFFERED. The server grants nothing until the node of each
+ * such lease has claimed all its locks, or the log has ended the lease (safety-rules.md L10).
+ *
  * The server only asks for changes of leases. The locks of a lease stay until the caller reports
  * that the log has ended it (safety-rules.md L1).
  *
@@ -36,9 +41,21 @@ struct lock_server_host {
 struct lock_server *lock_server_open(const struct lock_server_host *host, uint64_t seed);
 void lock_server_close(struct lock_server *s); /* sends nothing; NULL is fine */
 
+struct lock_inheritance {
+    uint64_t node;
+    uint64_t lease;
+    uint64_t term;     /* the term in which this server leads */
+    uint64_t until_ms; /* the lease is ended unless its locks are claimed by then */
+};
+
+/* Takes over a lease of an earlier leader, and offers it to its node. Call it for each such lease
+ * before the first lease change. Returns false if there is no room for it. */
+bool lock_server_inherit(struct lock_server *s, const struct lock_inheritance *inherited);
+/* Reports a lost connection to 'node', whose claims are then not awaited. */
+void lock_server_unlinked(struct lock_server *s, uint64_t node);
 /* Later grants carry at least this log index (safety-rules.md L7). */
 void lock_server_committed(struct lock_server *s, uint64_t index);
-/* Handles a CALL, PING or LEAVE message. */
+/* Handles a CALL, PING or LEAVE message, or the ENDED that declines an offer. */
 void lock_server_receive(struct lock_server *s, uint64_t node, const struct lock_message *message,
                          uint64_t now_ms);
 /* Reports a new connection to 'node', so that unacknowledged records are resent. */
@@ -54,7 +71,7 @@ struct lock_lease_order {
 };
 
 /* Gets the next lease change to propose to the log, or returns false. The caller proposes one
- * change at a time, and only after all leases of earlier leaders have ended. */
+ * change at a time, and only after each lease of earlier leaders has ended or is inherited. */
 bool lock_server_next_order(const struct lock_server *s, struct lock_lease_order *out);
 /* Reports that the lease change was applied at log index 'index'. */
 void lock_server_applied(struct lock_server *s, struct lock_lease_order order, uint64_t index);

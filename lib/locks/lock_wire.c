@@ -66,7 +66,7 @@ bool lock_record_read(struct bytes in, struct lock_record *out)
 {
     struct cursor c = cursor_of(in);
     uint8_t kind = cursor_u8(&c);
-    if (kind < LOCK_RECORD_ACQUIRE || kind > LOCK_RECORD_FLUSH) {
+    if (kind < LOCK_RECORD_ACQUIRE || kind > LOCK_RECORD_CLAIMED) {
         return false;
     }
     out->kind = (enum lock_record_kind)kind;

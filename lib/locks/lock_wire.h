@@ -7,7 +7,13 @@
  *             | index varint | rest
  *
  * Messages may be lost, repeated or reordered. The data sent under one token forms a stream of
- * records in each direction (lock_stream.h). Fields that a kind does not use are 0. */
+ * records in each direction (lock_stream.h). Fields that a kind does not use are 0.
+ *
+ * Two forms of PING carry a lease over to a new leader. Release 0.5.0 answers both with ENDED, and so
+ * never gets the records that follow:
+ *
+ *   offer   from the leader, with token 0 and the lease; a node without that lease answers ENDED
+ *   claim   from the node, with a new token and the lease; 'timeout_ms' is the leader's term */
 #ifndef TIDEMARK_LOCKS_LOCK_WIRE_H
 #define TIDEMARK_LOCKS_LOCK_WIRE_H
 
@@ -48,6 +54,9 @@ enum lock_record_kind {
     /* From the leader. */
     LOCK_RECORD_ANSWER, /* token, code: the outcome, position, index, rest: 0 or 1 for each lock */
     LOCK_RECORD_FLUSH,  /* token; asks the node to send its pending releases */
+    /* To a new leader, before all other records. */
+    LOCK_RECORD_CLAIM,   /* session, rest: locks that it holds */
+    LOCK_RECORD_CLAIMED, /* index: the highest of the node's releases; no CLAIM follows */
 };
 
 enum {

@@ -374,14 +374,17 @@ uint64_t member_deadline_ms(const struct member *m)
 {
     /* Counted from the last tick; counted from now, each event would postpone it. */
     uint64_t at = m->jobs.ticked_ms + MEMBER_PROGRESS_MS;
-    if (m->state == MEMBER_STOPPING || member_is_draining(m)) {
+    if (member_is_ending(m)) {
         return earliest(at, m->now_ms + 10);
+    }
+    if (member_is_draining(m)) {
+        at = earliest(at, m->jobs.ticked_ms + 10);
     }
     if (m->replica != NULL) {
         at = earliest(at, replica_deadline_ms(m->replica));
     }
     at = earliest(at, member_disk_space_deadline_ms(m));
-    at = earliest(at, member_forward_deadline_ms(m));
+    at = earliest(at, member_handover_deadline_ms(m));
     if (m->rollups.goes_on && !member_is_ending(m)) {
         at = earliest(at, m->now_ms);
     }

@@ -178,6 +178,7 @@ struct member_reply {
     const char *leader;        /* client address of the leader; "" if unknown */
     struct tsdb_result result; /* the result, if the request was a command */
     struct bytes data;         /* the response to a status request; valid only during done() */
+    bool lags; /* a read has failed because this node is behind, and not for lack of a leader */
 };
 
 /* Whether a standalone node syncs a change of rows before it replies. Raft always syncs. */

@@ -31,9 +31,11 @@
 #include "node/member/commit/member_commit_time.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/commit/member_forward.h"
+#include "node/member/commit/member_handover.h"
 #include "node/member/commit/member_level.h"
 #include "node/member/commit/member_log.h"
 #include "node/member/commit/member_memory.h"
+#include "node/member/commit/member_outcomes.h"
 #include "node/member/commit/member_propose.h"
 #include "node/member/commit/member_raft.h"
 #include "node/member/commit/member_raft_load.h"
@@ -128,6 +130,8 @@ struct member {
     struct member_clock clock;
     struct member_commit_time commit_time;
     struct member_forwarder forwarder;
+    struct member_handover handover;
+    struct member_outcomes outcomes;
     struct member_apply apply;
     struct member_reads reads;
     struct member_stream_list streams;

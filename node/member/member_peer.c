@@ -165,6 +165,7 @@ void member_peer_down(struct member *m, uint64_t peer_id)
     p->connected = false;
     p->unreachable = true;
     member_forwards_lost(m, peer_id);
+    member_locks_peer_down(m, peer_id);
     tier_mover_peer_down(m, peer_id);
     /* Unless a node with a new id is already connected at that address. */
     if (member_peer_at(m, p->peer_address) == 0) {
@@ -369,7 +370,7 @@ static void take_message(struct member *m, uint64_t peer_id,
         member_take_forward(m, peer_id, p->forward);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_FORWARD_ANSWER:
-        member_take_forward_response(m, p->forward_answer);
+        member_take_forward_response(m, peer_id, p->forward_answer);
         break;
     case TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_JOIN_REQUEST:
         member_join_request(m, peer_id, p->join_request->name, p->join_request->peer_address);

@@ -112,6 +112,16 @@ void member_reply_error(struct member_request *r, enum err_code code, const char
     member_reply_with(r, &reply);
 }
 
+void member_reply_lagging(struct member_request *r, const char *why)
+{
+    char address[LIMIT_ADDRESS_SIZE_MAX + 1];
+    const struct member_reply reply = {.code = ERR_UNAVAILABLE,
+                                       .text = why,
+                                       .leader = member_leader_address(r->member, address),
+                                       .lags = true};
+    member_reply_with(r, &reply);
+}
+
 void member_reply_ok(struct member_request *r, uint64_t index)
 {
     struct member_reply reply = {.code = ERR_OK, .text = "", .index = index, .leader = ""};
@@ -254,7 +264,9 @@ static const struct {
     bool may_take_effect; /* requests in this list may take effect even if the node stops now */
 } lists[] = {
     {offsetof(struct member, forwarder.commands), true},
-    {offsetof(struct member, forwarder.held), false},
+    {offsetof(struct member, handover.own.list), false},
+    {offsetof(struct member, handover.of_peers.list), false},
+    {offsetof(struct member, handover.reads), false},
     {offsetof(struct member, reads.confirming), false},
     {offsetof(struct member, reads.forwarded), false},
     {offsetof(struct member, reads.waiting), false},

@@ -39,6 +39,8 @@ void member_start_request(struct member *m, struct member_request *r);
 void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
     ERR_FORMAT(3, 4);
 void member_reply_with(struct member_request *r, const struct member_reply *reply);
+/* Fails a read because this node will not apply its index soon. */
+void member_reply_lagging(struct member_request *r, const char *why);
 void member_reply_ok(struct member_request *r, uint64_t index);
 void member_reply_result(struct member_request *r, const struct tsdb_result *result);
 /* Fails every request in the list. */

@@ -176,7 +176,7 @@ void member_stop(struct member *m, uint64_t deadline_ms)
 
 static bool somebody_waits(const struct member *m)
 {
-    return member_proposer_is_awaited(m) ||
+    return member_proposer_is_awaited(m) || member_handover_delays_stop(m) ||
            (m->host.has_calls != NULL && m->host.has_calls(m->host.context));
 }
 
@@ -250,6 +250,7 @@ void member_close(struct member *m)
     }
     mem_free(m->options.peers);
     member_proposer_close(m);
+    member_outcomes_close(m);
     member_uploads_close(&m->forwarder.uploads);
     buf_deinit(&m->peers.send_buf);
     settings_unref(m->settings.values);

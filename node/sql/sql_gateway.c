@@ -193,6 +193,7 @@ static void done_member(struct member_request *member_request, const struct memb
     }
     r->index = reply->index;
     r->result = reply->result;
+    r->lags = reply->lags;
     bool is_read = r->kind == SQL_REQUEST_PIN || r->kind == SQL_REQUEST_CATCH_UP;
     if (is_read && reply->code == ERR_UNAVAILABLE && member_waits_for_store(c->gateway->member)) {
         /* A failover would not help, so mark the read as not to be retried. */
@@ -278,7 +279,8 @@ static void ask(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
     struct sql_request *r = c->request;
-    c->member_request = (struct member_request){.done = done_member, .actor = r->actor};
+    c->member_request = (struct member_request){
+        .done = done_member, .actor = r->actor, .is_impatient = r->is_impatient};
     bool ends_by_itself = r->kind == SQL_REQUEST_STATUS || r->kind == SQL_REQUEST_PEERS;
     set_state(c, ends_by_itself ? CHANNEL_WORKING : CHANNEL_ASKED);
     switch (r->kind) {

@@ -73,6 +73,8 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     r->caller = b;
     r->actor = b->actor;
     r->index = 0;
+    r->is_impatient = b->lease != 0;
+    r->lags = false;
     r->result.session_unknown = false;
     r->result.cold = false;
     if (r->command.body.size > LIMIT_MESSAGE_SIZE_MAX) {
@@ -95,6 +97,12 @@ static void back_off(struct sql_node_backend *b, struct attempts *a)
     b->ops->pause(b->node, a->pause_ms);
 }
 
+/* Whether waiting for this node to catch up would keep other sessions waiting for locks. */
+static bool blocks_others(const struct sql_node_backend *b, const struct sql_request *r)
+{
+    return r->lags && b->lease != 0;
+}
+
 /* Whether another attempt may fare better. If so, it pauses first. */
 static bool may_retry(struct sql_node_backend *b, struct attempts *a, const struct sql_request *r)
 {
@@ -105,7 +113,8 @@ static bool may_retry(struct sql_node_backend *b, struct attempts *a, const stru
         }
         transient = a->in_doubt || monotonic_ms(b) < a->full_since_ms + FULL_MS_MAX;
     }
-    if (!transient || r->index != 0 || r->result.cold || r->gate_closed || gives_up(b)) {
+    if (!transient || r->index != 0 || r->result.cold || r->gate_closed || blocks_others(b, r) ||
+        gives_up(b)) {
         return false;
     }
     back_off(b, a);
@@ -132,6 +141,12 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     const char *interruption = b->interruption(b->owner);
     if (interruption != NULL) {
         return err_set(e, ERR_CANCELLED, "%s", interruption);
+    }
+    if (blocks_others(b, r)) {
+        return err_set(e, ERR_FENCED,
+                       "a session that holds locks does not wait for a lagging node; repeat the "
+                       "transaction on another node: %s",
+                       r->reply.text);
     }
     return err_set(e, ERR_UNAVAILABLE,
                    "this node has had no working leader for %d s, but another node may work: %s",

@@ -13,6 +13,9 @@
  * unknown outcome makes the node give up the lease. That hits all lock holders of the node. Such a
  * change therefore ignores an interruption for up to SQL_LIMIT_LOCKED_MS.
  *
+ * A lock holder's read is not retried on a node that lags, because other nodes wait for the locks.
+ * It fails with ERR_FENCED, and the failed transaction releases them.
+ *
  * A backend belongs to the thread of its connection. */
 #ifndef TIDEMARK_NODE_SQL_SQL_NODE_BACKEND_H
 #define TIDEMARK_NODE_SQL_SQL_NODE_BACKEND_H
@@ -59,6 +62,7 @@ struct sql_errand {
 struct sql_request {
     enum sql_request_kind kind;
     bool stale;
+    bool is_impatient; /* as in struct member_request */
     uint64_t index_min;
     struct command command;
     struct actor actor;
@@ -82,6 +86,7 @@ struct sql_request {
     /* Code and text as in struct member_reply; ERR_DEADLINE: the caller has given up. */
     struct err reply;
     uint64_t index;   /* 0: the command was not applied */
+    bool lags;        /* as in struct member_reply */
     bool gate_closed; /* the access gate has refused the request */
     struct tsdb_result result;
     struct tsdb_view *view;

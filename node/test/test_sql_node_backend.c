@@ -15,6 +15,7 @@
  *   a  applied    r  refused when applied    s  the session is unknown
  *   u  no leader  ?  unknown outcome         n  refused before the log: no disk space
  *   f  refused when applied: the lease has ended          b  tiering is blocked by the store
+ *   l  the node lags
  *
  * Each pause counts as a second. */
 struct fixture {
@@ -51,6 +52,7 @@ static enum err_code code_of(char answer)
     case 'f':
         return ERR_FENCED;
     case 'u':
+    case 'l':
     case 'b':
         return ERR_UNAVAILABLE;
     case 'n':
@@ -93,6 +95,7 @@ static void call(void *node, struct sql_request *r)
     f->script += f->script[1] != 0 ? 1 : 0;
     r->index = strchr("arsf", answer) != NULL ? 9 : 0;
     r->result.session_unknown = answer == 's';
+    r->lags = answer == 'l';
     if (answer == 'b') {
         (void)err_set(&r->reply, ERR_UNAVAILABLE, "no bucket");
         r->result.cold = true;
@@ -262,6 +265,20 @@ TEST(sql_node_backend, a_lock_holder_settles_its_change_or_gives_up_the_lease)
     EXPECT_OK(propose(f, "?ua"));
     EXPECT_ERR(propose(f, "?s"), ERR_UNKNOWN_OUTCOME);
     close_with_trace(f, "1.1 1.1 1.2 1.3 1.3 1.3 1.4 1.4 give-up-7 ");
+}
+
+TEST(sql_node_backend, a_lock_holder_waits_for_a_leader_but_not_for_a_lagging_node)
+{
+    struct fixture *f = fixture_open();
+    struct tsdb_view *view;
+    f->script = "lla";
+    EXPECT_OK(f->calls.pin_at(f->calls.self, 1, &view, &f->err));
+    f->calls.locks->use_lease(f->calls.self, 7, false);
+    f->script = "uua";
+    EXPECT_OK(f->calls.pin_at(f->calls.self, 2, &view, &f->err));
+    f->script = "ula";
+    EXPECT_ERR(f->calls.pin_at(f->calls.self, 3, &view, &f->err), ERR_FENCED);
+    close_with_trace(f, "pin@1 pin@1 pin@1 pin@2 pin@2 pin@2 pin@3 pin@3 ");
 }
 
 TEST(sql_node_backend, an_ended_lease_does_not_settle_a_change_without_a_request_id)

@@ -11,11 +11,6 @@
 #include "tsdb/state/db.h"
 #include "tsdb/state/sections.h"
 
-struct lease {
-    uint64_t id;
-    uint64_t node; /* the holder; 0: unknown, because the LEASE_TAKE entry was lost */
-};
-
 struct leases {
     unsigned references;
     size_t count;
@@ -188,6 +183,17 @@ void leases_decode(struct tsdb *db, struct cursor *in)
 }
 
 /* --- any thread --- */
+
+size_t tsdb_lease_list(struct tsdb *db, struct lease out[LEASES_MAX])
+{
+    struct version *v = versions_pin(&db->versions);
+    size_t count = count_of(v->leases);
+    for (size_t i = 0; i < count; i++) {
+        out[i] = v->leases->items[i];
+    }
+    version_unpin(v);
+    return count;
+}
 
 size_t tsdb_lease_count(struct tsdb *db)
 {

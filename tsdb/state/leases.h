@@ -21,6 +21,11 @@
 /* More than one per member, because removed nodes keep their leases for a few seconds. */
 enum { LEASES_MAX = 4 * LIMIT_NODES_MAX };
 
+struct lease {
+    uint64_t id;
+    uint64_t node; /* the holder; 0: unknown, because the LEASE_TAKE entry was lost */
+};
+
 struct leases;
 struct tsdb;
 
@@ -40,7 +45,8 @@ bool leases_admit(struct tsdb *db, uint64_t id, uint64_t index);
 void leases_encode(const struct tsdb *db, struct buf *out);
 void leases_decode(struct tsdb *db, struct cursor *in);
 
-/* Any thread may call these two functions. */
+/* Any thread may call these functions. tsdb_lease_list() returns the count too. */
+size_t tsdb_lease_list(struct tsdb *db, struct lease out[LEASES_MAX]);
 size_t tsdb_lease_count(struct tsdb *db);
 bool tsdb_lease_is_live(struct tsdb *db, uint64_t id);
 

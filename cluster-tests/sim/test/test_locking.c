@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "locks/lock_list.h"
-#include "node/member/locks/member_locks.h"
+#include "node/member/member_internal.h"
 #include "node/test/weaken_skip.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/transaction.h"
@@ -233,14 +233,14 @@ TEST(locking, l5_a_node_that_is_cut_off_gives_up_before_its_successor_gets_the_l
     world_destroy(s.world);
 }
 
-TEST(locking, l1_a_new_leader_ends_all_leases_and_a_waiter_just_waits)
+TEST(locking, l1_a_new_leader_ends_the_lease_of_a_lost_one_and_a_waiter_just_waits)
 {
     for (int fault = 0; fault < 3; fault++) {
         test_context("fault %d", fault);
         struct scene s = open_locking((struct world_options){.seed = 5});
         struct holder a;
         struct holder b;
-        take(&a, fault == 0 ? s.others[0] : s.leader);
+        take(&a, s.leader);
         request(&b, s.others[1], LOCK_WAIT);
         world_run_for(s.world, 100 * WORLD_MS);
         if (fault == 0) {
@@ -256,6 +256,39 @@ TEST(locking, l1_a_new_leader_ends_all_leases_and_a_waiter_just_waits)
         EXPECT_ERR(commit(a.node, a.call.lease, 0).code, ERR_FENCED);
         EXPECT_UINT(lease_of(a.node), 0);
         EXPECT_OK(commit(b.node, b.call.lease, 0).code);
+        world_destroy(s.world);
+    }
+}
+
+TEST(locking, l10_a_holder_keeps_its_lock_through_a_transfer_or_the_loss_of_the_leader)
+{
+    for (int fault = 0; fault < 6; fault++) {
+        test_context("fault %d", fault);
+        struct scene s = open_locking((struct world_options){.seed = 5});
+        struct commit transfer = {.request.done = on_reply};
+        struct holder a;
+        struct holder b;
+        take(&a, fault == 0 ? s.leader : s.others[0]);
+        request(&b, s.others[1], LOCK_WAIT);
+        world_run_for(s.world, 100 * WORLD_MS);
+        uint64_t term = member_status(b.node->member).replica.term;
+        if (fault < 3) {
+            member_transfer(s.leader->member, s.others[fault % 2]->name, &transfer.request);
+        } else if (fault == 3) {
+            restart_node(s.leader);
+        } else if (fault == 4) {
+            cut_off(s.leader);
+        } else {
+            pause_node(s.leader, true);
+        }
+        world_run_for(s.world, 10 * WORLD_SECOND);
+        EXPECT(member_status(b.node->member).replica.term > term);
+        EXPECT(!b.answered);
+        struct member_reply reply = commit(a.node, a.call.lease, 0);
+        EXPECT_OK(reply.code);
+        release(&a, reply.index);
+        EXPECT_UINT(await(&b), LOCK_GRANTED);
+        EXPECT(b.call.response.index >= reply.index);
         world_destroy(s.world);
     }
 }
@@ -317,6 +350,33 @@ TEST(locking, l2_applying_refuses_an_ended_lease)
     expect_needed(paused_holder, TSDB_WEAKEN_FENCING, "after its successor got the lock");
 }
 
+/* The option 'weaken_state' stands for the switch. */
+static void absent_holder(const struct world_options *options)
+{
+    struct scene s = open_locking((struct world_options){.seed = options->seed});
+    struct holder a;
+    struct holder b;
+    for (size_t i = 0; i < 3; i++) {
+        s.world->nodes[i].member->handover.weaken = options->weaken_state;
+    }
+    for (size_t i = 0; i < 2; i++) {
+        take(&b, s.others[i]);
+        release(&b, 0);
+    }
+    take(&a, s.leader);
+    pause_node(a.node, true);
+    take(&b, s.others[1]);
+    if (commit(b.node, a.call.lease, 0).code != ERR_FENCED) {
+        world_fail(s.world, "a holder has committed after its successor got the lock");
+    }
+    world_destroy(s.world);
+}
+
+TEST(locking, l10_a_lease_that_is_not_claimed_ends_before_any_grant)
+{
+    expect_needed(absent_holder, HANDOVER_WEAKEN_LEASES, "after its successor got the lock");
+}
+
 static void repeat_after_failover(const struct world_options *options)
 {
     struct scene s = open_locking(*options);
@@ -333,6 +393,7 @@ static void repeat_after_failover(const struct world_options *options)
     struct member_reply first = commit(n, a.call.lease, session);
     CHECK(first.code == ERR_OK);
     restart_node(s.leader);
+    member_give_up_lease(n->member, a.call.lease);
     take(&b, s.others[1]);
     struct member_reply again = commit(n, a.call.lease, session);
     if (again.code != ERR_OK || again.index != first.index) {

@@ -7,7 +7,8 @@
 #include "locks/lock_client.h"
 #include "locks/lock_server.h"
 
-enum { NET_LEADER = 9, NET_TIMEOUT_MS = 2000, NET_STEP_MS = 10 };
+enum { NET_LEADER = 9, NET_TIMEOUT_MS = 2000, NET_CLAIM_MS = 1000, NET_STEP_MS = 10 };
+enum { NET_FIRST = 1 << 1, NET_SECOND = 1 << 2, NET_BOTH = NET_FIRST | NET_SECOND };
 
 struct net_node {
     struct lock_net *net;
@@ -98,7 +99,22 @@ static inline void net_open(struct lock_net *net)
         n->net = net;
         n->client =
             lock_client_open(&(struct lock_client_host){n, net_send_up, net_lease_changed}, 50);
-        lock_client_set_leader(n->client, NET_LEADER);
+        lock_client_set_leader(n->client, NET_LEADER, 1, net->now_ms);
+    }
+}
+
+/* Begins a term whose server inherits both leases. Only the nodes in the bit mask learn of it. */
+static inline void net_succeed(struct lock_net *net, uint64_t term, unsigned informed)
+{
+    net_restart_server(net);
+    for (size_t i = 1; i <= 2; i++) {
+        const struct lock_inheritance lease = {i, net->nodes[i].lease, term,
+                                               net->now_ms + NET_CLAIM_MS};
+        bool has_room = lock_server_inherit(net->server, &lease);
+        CHECK(has_room);
+        if ((informed >> i & 1) != 0) {
+            lock_client_set_leader(net->nodes[i].client, NET_LEADER, term, net->now_ms);
+        }
     }
 }
 

@@ -41,7 +41,7 @@ TEST(lock_client, a_request_is_one_round_trip_and_a_release_has_no_answer)
     net_close(&s.net);
 }
 
-TEST(lock_client, only_a_session_that_holds_locks_is_fenced_by_a_new_leader)
+TEST(lock_client, only_a_session_that_holds_locks_is_fenced_by_a_leader_that_ends_the_lease)
 {
     struct scene s;
     net_open_with_locks(&s.net, &s.a, &s.b);
@@ -49,10 +49,12 @@ TEST(lock_client, only_a_session_that_holds_locks_is_fenced_by_a_new_leader)
     net_ask(&s.net, &s.c, 12, 2, LOCK_WAIT);
     net_ask(&s.net, &s.a, 11, 2, LOCK_WAIT);
     s.a.call.lease_required = s.net.nodes[1].lease;
-    lock_client_set_leader(client, 0);
+    lock_client_set_leader(client, 0, 1, s.net.now_ms);
     net_turn(&s.net);
     EXPECT_STR(s.a.result, "open");
-    lock_client_set_leader(client, 8);
+    net_restart_server(&s.net);
+    lock_client_set_leader(client, NET_LEADER, 2, s.net.now_ms);
+    net_turn(&s.net);
     EXPECT_STR(s.a.result, "FENCED");
     EXPECT_STR(s.c.result, "UNAVAILABLE");
     s.a.result = "open";
@@ -100,8 +102,36 @@ TEST(lock_client, a_request_does_not_wait_for_ever_for_a_lease)
     net_ask(&s.net, &s.a, 11, 1, LOCK_WAIT);
     net_run(&s.net, LOCK_CLIENT_TAKING_MS + NET_STEP_MS);
     EXPECT_STR(s.a.result, "UNAVAILABLE");
-    lock_client_set_leader(s.net.nodes[1].client, 0);
+    lock_client_set_leader(s.net.nodes[1].client, 0, 1, s.net.now_ms);
     net_ask(&s.net, &s.a, 11, 1, LOCK_WAIT);
     EXPECT_STR(s.a.result, "UNAVAILABLE");
+    net_close(&s.net);
+}
+
+TEST(lock_client, a_grant_of_the_earlier_leader_that_arrives_late_is_not_believed)
+{
+    struct scene s;
+    net_open_with_locks(&s.net, &s.a, &s.b);
+    net_ask(&s.net, &s.c, 12, 3, LOCK_WAIT);
+    lock_client_flush(s.net.nodes[1].client, s.net.now_ms);
+    net_deliver(&s.net, 1, true);
+    lock_server_flush(s.net.server, s.net.now_ms);
+    net_succeed(&s.net, 2, NET_BOTH);
+    net_deliver(&s.net, 1, false);
+    EXPECT_STR(s.c.result, "open");
+    net_run(&s.net, 100);
+    EXPECT_STR(s.c.result, "granted");
+    net_close(&s.net);
+}
+
+TEST(lock_client, a_lease_that_no_new_leader_accepts_expires)
+{
+    struct scene s;
+    net_open_with_locks(&s.net, &s.a, &s.b);
+    lock_client_set_leader(s.net.nodes[1].client, 8, 2, s.net.now_ms);
+    net_run(&s.net, NET_TIMEOUT_MS - NET_STEP_MS);
+    EXPECT_UINT(s.net.nodes[1].lease, s.a.call.lease);
+    net_run(&s.net, 2 * NET_STEP_MS);
+    EXPECT_UINT(s.net.nodes[1].lease, 0);
     net_close(&s.net);
 }

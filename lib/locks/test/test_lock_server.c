@@ -122,3 +122,79 @@ TEST(lock_server, a_node_learns_soon_that_the_server_has_forgotten_it)
     EXPECT_UINT(s.net.nodes[1].lease, 0);
     net_close(&s.net);
 }
+
+/* --- inherited leases (L10) --- */
+
+TEST(lock_server, holders_keep_their_locks_and_waiters_wait_through_many_terms)
+{
+    struct scene s;
+    net_open_with_locks(&s.net, &s.a, &s.b);
+    net_ask(&s.net, &s.c, 12, 2, LOCK_WAIT);
+    uint64_t index = s.net.index;
+    for (uint64_t term = 2; term < 10; term++) {
+        net_succeed(&s.net, term, NET_BOTH);
+        net_run(&s.net, term % 3 == 0 ? 5000 : term % 3 * NET_STEP_MS);
+    }
+    EXPECT_STR(s.c.result, "open");
+    EXPECT_UINT(s.net.index, index);
+    EXPECT_UINT(lock_table_stats(lock_server_table(s.net.server)).held_count, 2);
+    net_succeed(&s.net, 10, NET_BOTH);
+    net_release(&s.b, 777);
+    net_run(&s.net, 100);
+    EXPECT_STR(s.c.result, "granted");
+    EXPECT_UINT(s.c.call.response.index, 777);
+    net_close(&s.net);
+}
+
+TEST(lock_server, nothing_is_granted_before_all_leases_are_claimed)
+{
+    struct scene s;
+    net_open_with_locks(&s.net, &s.a, &s.b);
+    net_succeed(&s.net, 2, NET_FIRST);
+    net_ask(&s.net, &s.c, 12, 2, LOCK_NOWAIT);
+    net_run(&s.net, NET_CLAIM_MS / 2);
+    EXPECT_STR(s.c.result, "open");
+    lock_client_set_leader(s.net.nodes[2].client, NET_LEADER, 2, s.net.now_ms);
+    net_run(&s.net, 100);
+    EXPECT_STR(s.c.result, "busy");
+    net_close(&s.net);
+}
+
+TEST(lock_server, the_log_ends_a_lease_that_is_not_claimed_in_its_term_before_any_grant)
+{
+    for (uint64_t term = 1; term <= 4; term += term == 2 ? 2 : 1) {
+        struct scene s;
+        net_open_with_locks(&s.net, &s.a, &s.b);
+        net_succeed(&s.net, 3, NET_FIRST);
+        lock_client_set_leader(s.net.nodes[2].client, NET_LEADER, term, s.net.now_ms);
+        net_ask(&s.net, &s.c, 12, 2, LOCK_WAIT);
+        s.net.log_stalls = true;
+        net_run(&s.net, NET_CLAIM_MS + LOCK_CLIENT_PING_MS + NET_STEP_MS);
+        EXPECT_STR(s.c.result, "open");
+        EXPECT_UINT(s.net.nodes[2].lease, 0);
+        s.net.log_stalls = false;
+        net_turn(&s.net);
+        EXPECT_STR(s.c.result, "granted");
+        EXPECT_UINT(s.c.call.response.index, s.net.index);
+        EXPECT_UINT(s.net.nodes[1].lease, s.a.call.lease);
+        net_close(&s.net);
+    }
+}
+
+TEST(lock_server, a_node_that_has_no_lease_or_no_link_delays_nobody)
+{
+    for (int has_link = 0; has_link < 2; has_link++) {
+        struct scene s;
+        net_open_with_locks(&s.net, &s.a, &s.b);
+        net_succeed(&s.net, 2, NET_FIRST);
+        if (has_link != 0) {
+            lock_client_lose(s.net.nodes[2].client, 0, "restarted");
+        } else {
+            lock_server_unlinked(s.net.server, 2);
+        }
+        net_ask(&s.net, &s.c, 12, 2, LOCK_WAIT);
+        net_run(&s.net, 3 * NET_STEP_MS);
+        EXPECT_STR(s.c.result, "granted");
+        net_close(&s.net);
+    }
+}

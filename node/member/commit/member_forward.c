@@ -7,8 +7,6 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 
-enum { FORWARD_TIER = 256 }; /* marks a tiering request; outside the range of command kinds */
-
 /* --- forwarding requests to the leader --- */
 
 static uint64_t leader_connected(const struct member *m)
@@ -80,6 +78,12 @@ void member_forward(struct member *m, const struct command *command, struct memb
         member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
         return;
     }
+    /* The peer may have given up on its command, and its client may have written newer values. */
+    if (member_forward_is_of_peer(r) && !member_handover_relays(m) &&
+        !handover_is_weakened(&m->handover, HANDOVER_WEAKEN_RELAYS)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "that node is no longer the leader; retry");
+        return;
+    }
     if (command->kind == COMMAND_TRANSACTION && command->body.size > m->options.part_size) {
         r->token = member_next_token(m);
         r->peer = leader;
@@ -101,8 +105,8 @@ void member_forward(struct member *m, const struct command *command, struct memb
 void member_forward_read(struct member *m, struct member_request *r)
 {
     uint64_t leader = leader_connected(m);
-    if (leader == 0) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_no_leader(m));
+    if (leader == 0 || m->handover.leader_leaves) {
+        member_handover_fail_read(m, r, member_why_no_leader(m));
         return;
     }
     send_forward(m, leader, 0, (struct bytes){0}, &m->reads.forwarded, r);
@@ -118,51 +122,15 @@ void member_forward_tier(struct member *m, struct bytes request, struct member_r
     send_forward(m, leader, FORWARD_TIER, request, &m->forwarder.commands, r);
 }
 
-/* --- commands that wait while the leader is overdue --- */
-
-enum { HOLD_MS = 500 };
-
-static bool is_leader_overdue(const struct member *m)
+bool member_forward_notice(struct member *m, uint64_t peer_id, enum forward_kind kind,
+                           uint64_t token, uint64_t index)
 {
-    uint64_t leader = m->replica == NULL ? 0 : replica_overdue_leader(m->replica, m->now_ms);
-    return leader != 0 && member_peer_connected(m, leader);
-}
-
-bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r)
-{
-    struct member_forwarder *f = &m->forwarder;
-    /* A command never overtakes one that waits. */
-    if (f->releasing || (f->held.first == NULL && !is_leader_overdue(m))) {
-        return false;
-    }
-    if (f->held.first == NULL) {
-        f->held_until_ms = m->now_ms + HOLD_MS;
-    }
-    if (!member_hold(&f->held, command, r)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "too many changes wait for a leader; retry");
-    }
-    return true;
-}
-
-uint64_t member_forward_deadline_ms(const struct member *m)
-{
-    if (m->forwarder.held.first == NULL) {
-        return UINT64_MAX;
-    }
-    return is_leader_overdue(m) ? m->forwarder.held_until_ms : m->now_ms;
-}
-
-static void release_held(struct member *m)
-{
-    struct member_forwarder *f = &m->forwarder;
-    if (m->now_ms < member_forward_deadline_ms(m)) {
-        return;
-    }
-    f->releasing = true;
-    while (f->held.first != NULL) {
-        member_propose_held(m, &f->held);
-    }
-    f->releasing = false;
+    Tidemark__Peer__V1__Forward forward;
+    tidemark__peer__v1__forward__init(&forward);
+    forward.kind = kind;
+    forward.offset = index;
+    return send_request(m, &(struct member_request){.token = token, .peer = peer_id}, &forward,
+                        (struct bytes){0});
 }
 
 /* --- serving requests forwarded by followers --- */
@@ -174,35 +142,6 @@ struct forwarded {
     uint64_t token;
 };
 
-/* Flags of a forwarded result. Older nodes read any flag as RESULT_REPEATED, which is harmless
- * because nothing acts on it. */
-enum { RESULT_REPEATED = 1, RESULT_SESSION_UNKNOWN = 2, RESULT_COLD = 4 };
-
-static void put_result(struct buf *out, const struct tsdb_result *r)
-{
-    buf_put_u8(out, (uint8_t)r->kind);
-    buf_put_u8(out, (uint8_t)((r->repeated ? RESULT_REPEATED : 0) |
-                              (r->session_unknown ? RESULT_SESSION_UNKNOWN : 0) |
-                              (r->cold ? RESULT_COLD : 0)));
-    buf_put_varint(out, r->index);
-    buf_put_varint(out, r->session);
-    buf_put_varint(out, r->rows);
-}
-
-static bool get_result(struct bytes b, struct tsdb_result *r)
-{
-    struct cursor c = cursor_of(b);
-    r->kind = (enum command_kind)cursor_u8(&c);
-    uint8_t flags = cursor_u8(&c);
-    r->repeated = (flags & RESULT_REPEATED) != 0;
-    r->session_unknown = (flags & RESULT_SESSION_UNKNOWN) != 0;
-    r->cold = (flags & RESULT_COLD) != 0;
-    r->index = cursor_varint(&c);
-    r->session = cursor_varint(&c);
-    r->rows = cursor_varint(&c);
-    return cursor_done(&c);
-}
-
 static void send_answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__ForwardAnswer *answer)
 {
     Tidemark__Peer__V1__PeerMessage message;
@@ -212,6 +151,16 @@ static void send_answer(struct member *m, uint64_t peer, Tidemark__Peer__V1__For
     if (!member_is_ending(m) && !member_send_message(m, peer, &message)) {
         member_response_lost(m, peer);
     }
+}
+
+void member_forward_respond(struct member *m, uint64_t peer_id, uint64_t token, struct bytes data)
+{
+    Tidemark__Peer__V1__ForwardAnswer answer;
+    tidemark__peer__v1__forward_answer__init(&answer);
+    answer.token = token;
+    answer.result.data = (uint8_t *)(uintptr_t)data.data;
+    answer.result.len = data.size;
+    send_answer(m, peer_id, &answer);
 }
 
 /* Notes that the follower should be told promptly of the commit of 'index'. Its client's next
@@ -242,7 +191,7 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     struct forwarded *f = (struct forwarded *)r;
     struct buf result = {0};
     struct buf losses = {0};
-    put_result(&result, &reply->result);
+    member_result_put(&result, &reply->result);
     write_losses_encode(&reply->result.losses, &losses);
     Tidemark__Peer__V1__ForwardAnswer answer;
     tidemark__peer__v1__forward_answer__init(&answer);
@@ -259,7 +208,15 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     note_awaited(f->owner, f->peer, reply->result.index);
     buf_deinit(&result);
     buf_deinit(&losses);
+    CHECK(f->owner->forwarder.served_count > 0);
+    f->owner->forwarder.served_count--;
+    f->owner->handover.farewell_due = true;
     mem_free(f);
+}
+
+bool member_forward_is_of_peer(const struct member_request *r)
+{
+    return r->done == done_forwarded;
 }
 
 /* Creates a local request for a forwarded one. It sends its reply to the follower, and then frees
@@ -274,6 +231,7 @@ static struct member_request *start_forwarded(struct member *m, uint64_t peer_id
     f->owner = m;
     f->peer = peer_id;
     f->token = forward->token;
+    m->forwarder.served_count++;
     member_start_request(m, &f->request);
     return &f->request;
 }
@@ -351,7 +309,18 @@ void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward)
 {
     struct bytes request = bytes_of(forward->request.data, forward->request.len);
-    if (member_is_leader(m) && forward->total > 0) {
+    if (forward->kind == FORWARD_OUTCOMES) {
+        member_outcomes_take_question(m, peer_id, forward->token, forward->offset);
+        return;
+    }
+    if (forward->kind == FORWARD_FAREWELL) {
+        member_handover_take_farewell(m, peer_id);
+        member_forward_respond(m, peer_id, forward->token, (struct bytes){0});
+        return;
+    }
+    bool is_command = forward->kind != 0 && forward->kind != FORWARD_TIER;
+    bool serves = member_is_leader(m) || (is_command && member_handover_relays(m));
+    if (serves && forward->total > 0) {
         take_piece(m,
                    &(struct upload_piece){peer_id, forward->token, forward->offset, forward->total,
                                           request},
@@ -363,7 +332,7 @@ void member_take_forward(struct member *m, uint64_t peer_id,
         return;
     }
     struct member_request *r = start_forwarded(m, peer_id, forward);
-    if (!member_is_leader(m)) {
+    if (!serves) {
         member_reply_error(r, ERR_UNAVAILABLE, "that node is no longer the leader; retry");
     } else if (forward->kind == 0) {
         r->only_index = true;
@@ -381,7 +350,8 @@ static void take_read_response(struct member *m, struct member_request *r,
 {
     request_list_remove(&m->reads.forwarded, r);
     if (a->code != ERR_OK) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", a->text);
+        member_handover_read_refused(m);
+        member_handover_fail_read(m, r, a->text);
         return;
     }
     if (r->index < a->index) {
@@ -390,8 +360,17 @@ static void take_read_response(struct member *m, struct member_request *r,
     member_serve_read(m, r);
 }
 
-void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a)
+void member_take_forward_response(struct member *m, uint64_t peer_id,
+                                  const Tidemark__Peer__V1__ForwardAnswer *a)
 {
+    struct bytes result = bytes_of(a->result.data, a->result.len);
+    if (member_handover_take_response(m, peer_id, a->token)) {
+        return;
+    }
+    if (a->token == m->outcomes.token && a->code == ERR_OK) {
+        member_outcomes_take(m, result);
+        return;
+    }
     struct member_request *r = request_list_find(&m->reads.forwarded, a->token);
     if (r != NULL) {
         take_read_response(m, r, a);
@@ -415,7 +394,8 @@ void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__Fo
         .blocked_ms = a->blocked_ms,
         .leader = "",
     };
-    (void)get_result(bytes_of(a->result.data, a->result.len), &reply.result);
+    struct cursor encoded = cursor_of(result);
+    member_result_read(&encoded, &reply.result);
     reply.result.code = reply.code;
     reply.result.losses = write_losses_decode(bytes_of(a->losses.data, a->losses.len));
     member_reply_with(r, &reply);
@@ -641,11 +621,22 @@ static void reads_lost(struct member *m)
     member_reads_fail_above(m, committed, member_why_no_leader(m));
 }
 
+static void give_up_former_leader(struct member *m)
+{
+    uint64_t leader = m->handover.leader;
+    const struct member_request *r = m->forwarder.commands.first;
+    r = r != NULL && r->peer != leader ? r : m->reads.forwarded.first;
+    if (leader != 0 && r != NULL && r->peer != leader && !member_handover_awaits(m, r->peer)) {
+        handed_over_lost(m, leader, true, "another node is now the leader");
+    }
+}
+
 void member_leader_tick(struct member *m)
 {
     /* Wait a while, because the next leader usually commits the last one's entries. */
     enum { PATIENCE_MS = 10000 };
-    release_held(m);
+    give_up_former_leader(m);
+    member_handover_tick(m);
     member_uploads_drop(&m->forwarder.uploads, 0, m->now_ms);
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;
     if (known || m->state == MEMBER_STANDALONE) {
@@ -661,7 +652,11 @@ void member_leader_tick(struct member *m)
 
 void member_leader_changed(struct member *m, uint64_t leader)
 {
-    handed_over_lost(m, leader, true, "another node is now the leader");
+    member_handover_role(m, leader);
+    if (leader != 0 && m->now_ms >= m->handover.until_ms) {
+        handed_over_lost(m, leader, true, "another node is now the leader");
+    }
+    member_outcomes_ask(m, leader);
 }
 
 void member_forwards_lost(struct member *m, uint64_t peer_id)

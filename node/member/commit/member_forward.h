@@ -14,17 +14,21 @@
 enum { MEMBER_CANCELS_MAX = 64 }; /* cancel requests that wait for their responses */
 enum { MEMBER_TOKENS_KEPT = 64 };
 
+/* Kinds of a Forward message that are no commands. Release 0.5.0 refuses the last two, because
+ * their request is empty. FORWARD_OUTCOMES has its first log index in 'offset'. */
+enum forward_kind {
+    FORWARD_TIER = 256, /* member_tier.h */
+    FORWARD_OUTCOMES,   /* member_outcomes.h */
+    FORWARD_FAREWELL,   /* member_handover.h */
+};
+
 struct forward_id {
     uint64_t peer_id;
     uint64_t token;
 };
 
 struct member_forwarder {
-    struct request_list commands; /* commands that were sent to the leader */
-    /* Commands that wait because the leader has been silent for too long. */
-    struct request_list held;
-    uint64_t held_until_ms;
-    bool releasing;                      /* the held commands are being proposed again */
+    struct request_list commands;        /* commands that were sent to the leader */
     struct request_list status_requests; /* sent to peers */
     /* Cancel requests; each one's 'index' counts its missing responses. */
     struct request_list cancels;
@@ -33,26 +37,30 @@ struct member_forwarder {
     /* Ring buffer of the latest commands received, to detect duplicates. */
     struct forward_id received[MEMBER_TOKENS_KEPT];
     size_t received_next;
+    size_t served_count; /* requests of peers that are open here */
 };
 
 void member_forward(struct member *m, const struct command *command, struct member_request *r);
-/* A command that is sent to a paused leader ends with an unknown outcome. So while the leader is
- * connected but overdue, commands wait here for it or for its successor, for at most half a second.
- * True: the command waits, or was refused because the queue is full. */
-bool member_forward_hold(struct member *m, const struct command *command, struct member_request *r);
-uint64_t member_forward_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_forward_read(struct member *m, struct member_request *r);
 /* Forwards a tiering request (member_tier.h) to the leader. */
 void member_forward_tier(struct member *m, struct bytes request, struct member_request *r);
+/* Sends a message that belongs to no request. False: the queue to the peer is full. */
+bool member_forward_notice(struct member *m, uint64_t peer_id, enum forward_kind kind,
+                           uint64_t token, uint64_t index);
+void member_forward_respond(struct member *m, uint64_t peer_id, uint64_t token, struct bytes data);
+/* Whether a peer has forwarded the request to this node. */
+bool member_forward_is_of_peer(const struct member_request *r);
 void member_take_forward(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__Forward *forward);
-void member_take_forward_response(struct member *m, const Tidemark__Peer__V1__ForwardAnswer *a);
+void member_take_forward_response(struct member *m, uint64_t peer_id,
+                                  const Tidemark__Peer__V1__ForwardAnswer *a);
 /* Handles a peer's request or response about node status or SQL connections. */
 void member_take_inquiry(struct member *m, uint64_t peer_id,
                          const Tidemark__Peer__V1__PeerMessage *p);
-/* Releases held commands. Fails forwarded requests once there has been no leader for a while. */
+/* Fails forwarded requests once there has been no leader for a while, or their handover is over. */
 void member_leader_tick(struct member *m);
-/* Fails the requests sent to an earlier leader, which may never respond. */
+/* Follows each change of role; 'leader' may be 0. Unless the earlier leader hands over, fails the
+ * requests that were sent to it, because it may never respond. */
 void member_leader_changed(struct member *m, uint64_t leader);
 /* Fails the requests sent to a peer whose link broke. */
 void member_forwards_lost(struct member *m, uint64_t peer_id);

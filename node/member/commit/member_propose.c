@@ -470,7 +470,8 @@ void member_propose_checked(struct member *m, const struct command *command,
     } else if (command->body.size > limit) {
         member_reply_error(r, ERR_RANGE, "a change of %zu bytes is larger than the limit of %zu",
                            command->body.size, limit);
-    } else if (member_is_ending(m) || member_is_draining(m)) {
+    } else if (member_is_ending(m) || (member_is_draining(m) && !(member_forward_is_of_peer(r) &&
+                                                                  member_handover_relays(m)))) {
         member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
     } else if (member_is_mistaken_for_peer(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", m->peers.refused);
@@ -481,7 +482,7 @@ void member_propose_checked(struct member *m, const struct command *command,
         member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
     } else if (member_upgrade_allows(m, command->kind, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
-    } else if (member_forward_hold(m, command, r)) {
+    } else if (member_handover_hold(m, command, r)) {
         return;
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {
         struct precheck none = {0};

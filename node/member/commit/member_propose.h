@@ -75,6 +75,9 @@ void member_drop_parsed(struct parsed_writes *parsed);
 /* Replies to the requests of an applied entry with its results. */
 void member_resolve(struct member *m, uint64_t index, uint64_t term,
                     const struct tsdb_results *results);
+/* Replies with the results that another node got for the entry. The proposal stays open. */
+void member_resolve_early(struct member *m, uint64_t index, uint64_t term,
+                          const struct tsdb_results *results);
 /* Fails the proposals up to 'index'. A snapshot has replaced their entries, so their results are
  * unknown. */
 void member_resolve_installed(struct member *m, uint64_t index);

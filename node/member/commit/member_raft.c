@@ -177,8 +177,8 @@ static void run_role(struct member *m, const struct action *a)
              a->term, a->id, member_name_of(m, a->id).text);
     if (a->id != 0) {
         m->peers.followed_id = a->id;
-        member_leader_changed(m, a->id);
     }
+    member_leader_changed(m, a->id);
     member_contradiction_leader(m, a->id);
     member_manage_role(m);
 }
@@ -276,6 +276,9 @@ enum err_code member_raft_step(struct member *m, struct event *event, struct err
     CHECK(m->replica != NULL);
     struct err own;
     event->now_ms = m->now_ms;
+    if (event->type == EVENT_MESSAGE || event->type == EVENT_ARRIVING) {
+        member_handover_heard(m, event->id);
+    }
     enum err_code code = replica_step(m->replica, event, &m->raft.actions, e == NULL ? &own : e);
     if (code != ERR_OK && e == NULL) {
         log_debug(m->log, "raft", "refused", "event=%d reason=\"%s\"", (int)event->type, own.text);

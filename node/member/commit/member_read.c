@@ -64,7 +64,7 @@ void member_raft_read(struct member *m, struct member_request *r)
     if (member_raft_step(m, &ev, &e) != ERR_OK &&
         request_list_find(&m->reads.confirming, r->token) == r) {
         request_list_remove(&m->reads.confirming, r);
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", e.text);
+        member_handover_fail_read(m, r, e.text);
     }
 }
 
@@ -127,7 +127,7 @@ void member_read_failed(struct member *m, const struct action *a)
     struct member_request *r = request_list_find(&m->reads.confirming, a->token);
     if (r != NULL) {
         request_list_remove(&m->reads.confirming, r);
-        member_reply_error(r, ERR_UNAVAILABLE, "this node is no longer the leader; retry");
+        member_handover_fail_read(m, r, "this node is no longer the leader; retry");
     }
 }
 
@@ -138,7 +138,7 @@ static void fail_waiting(struct member *m, uint64_t index, bool only_impatient, 
         struct member_request *next = r->next;
         if (r->index > index && (r->is_impatient || !only_impatient)) {
             request_list_remove(&m->reads.waiting, r);
-            member_reply_error(r, ERR_UNAVAILABLE, "%s", why);
+            member_reply_lagging(r, why);
         }
         r = next;
     }

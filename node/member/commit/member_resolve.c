@@ -24,6 +24,17 @@ static struct proposal *pop_proposal(struct member *m)
     return p;
 }
 
+static void reply_result(struct member *m, struct member_request *r,
+                         const struct tsdb_result *result)
+{
+    if (result->code == ERR_OK && command_adds_rows(result->kind)) {
+        m->proposer.writes++;
+        m->proposer.rows_written += result->rows;
+        member_losses_note(m, &result->losses);
+    }
+    member_reply_result(r, result);
+}
+
 static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_results *results)
 {
     CHECK(results->count == p->count);
@@ -34,15 +45,9 @@ static void resolve_one(struct member *m, struct proposal *p, const struct tsdb_
         }
         unslot(r);
         const struct logged_command logged = {p->entries, p->entry_count, i, p->count};
-        if (results->items[i].cold && member_recall_take(m, &logged, r)) {
-            continue;
+        if (!results->items[i].cold || !member_recall_take(m, &logged, r)) {
+            reply_result(m, r, &results->items[i]);
         }
-        if (results->items[i].code == ERR_OK && command_adds_rows(results->items[i].kind)) {
-            m->proposer.writes++;
-            m->proposer.rows_written += results->items[i].rows;
-            member_losses_note(m, &results->items[i].losses);
-        }
-        member_reply_result(r, &results->items[i]);
     }
 }
 
@@ -90,6 +95,7 @@ static void refuse_unknown(struct member *m, struct proposal *p)
 void member_resolve(struct member *m, uint64_t index, uint64_t term,
                     const struct tsdb_results *results)
 {
+    member_outcomes_keep(m, index, term, results);
     struct proposal *p = take_proposal(m, index);
     if (p == NULL) {
         return;
@@ -99,6 +105,28 @@ void member_resolve(struct member *m, uint64_t index, uint64_t term,
         free_proposal(m, p);
     } else {
         refuse_unknown(m, p);
+    }
+}
+
+void member_resolve_early(struct member *m, uint64_t index, uint64_t term,
+                          const struct tsdb_results *results)
+{
+    struct proposal *p = m->proposer.first;
+    while (p != NULL && p->index < index) {
+        p = p->next;
+    }
+    if (p == NULL || p->index != index || p->count != results->count ||
+        (p->term != term && !handover_is_weakened(&m->handover, HANDOVER_WEAKEN_OUTCOMES))) {
+        return;
+    }
+    for (size_t i = 0; i < p->count; i++) {
+        struct member_request *r = p->requests[i];
+        /* A recall of cold rows needs the state after the entry. */
+        if (r != NULL && !results->items[i].cold) {
+            p->requests[i] = NULL;
+            unslot(r);
+            reply_result(m, r, &results->items[i]);
+        }
     }
 }
 

@@ -98,7 +98,9 @@ static void end_leading(struct member *m)
     lock_server_close(l->server);
     l->server = NULL;
     set_role(l, LOCKS_FOLLOWING);
-    lock_client_lose(l->client, own_id(m), "this node is no longer the leader");
+    if (!member_handover_relays(m)) { /* this node may be cut off, so its clients learn it now */
+        lock_client_lose(l->client, own_id(m), "this node is no longer the leader");
+    }
 }
 
 /* Starts or stops the lock server as leadership changes. Returns the leader's id, or 0 if none is
@@ -126,9 +128,10 @@ static uint64_t follow_role(struct member *m)
     }
     if (l->server == NULL && leader == own_id(m)) {
         begin_leading(m);
+        l->server_term = term;
     }
     l->term = term;
-    lock_client_set_leader(l->client, leader);
+    lock_client_set_leader(l->client, leader, l->server != NULL ? l->server_term : term, m->now_ms);
     return leader;
 }
 
@@ -165,6 +168,51 @@ static bool may_propose(const struct member *m)
            (m->state == MEMBER_STANDALONE || !member_leadership_is_behind(m));
 }
 
+/* Whether the holder of an earlier leader's lease is likely to claim it soon. */
+static bool is_expected(const struct member *m, struct lease lease)
+{
+    if (lease.node == own_id(m)) {
+        return lock_client_stats(m->locks.client).lease == lease.id;
+    }
+    const struct peer *p = member_peer_find(m, lease.node);
+    return p != NULL && member_peer_is_lively(m, p) && p->id != m->handover.silent_leader &&
+           configuration_find(&m->configuration, p->id) != NULL;
+}
+
+/* Passes the leases of earlier leaders to the server. False: all of them must be ended instead. */
+static bool inherit_leases(struct member *m)
+{
+    struct member_locks *l = &m->locks;
+    struct lease leases[LEASES_MAX];
+    size_t count = tsdb_lease_list(m->db, leases);
+    bool is_any_expected = false;
+    for (size_t i = 0; i < count; i++) {
+        is_any_expected |= is_expected(m, leases[i]);
+    }
+    if (count > 0 && !is_any_expected) {
+        return false;
+    }
+    uint64_t until_ms = m->now_ms + (uint64_t)MEMBER_CLAIM_ELECTIONS * m->settings.election_ms;
+    lock_server_committed(l->server, m->applied_index);
+    for (size_t i = 0; i < count; i++) {
+        const struct lock_inheritance inherited = {leases[i].node, leases[i].id, l->server_term,
+                                                   until_ms};
+        bool is_absent = !is_expected(m, leases[i]);
+        if (is_absent && handover_is_weakened(&m->handover, HANDOVER_WEAKEN_LEASES)) {
+            continue;
+        }
+        if (inherited.node == 0 || !lock_server_inherit(l->server, &inherited)) {
+            end_leading(m); /* the server must forget what it has inherited */
+            begin_leading(m);
+            return false;
+        }
+        if (is_absent) {
+            lock_server_unlinked(l->server, inherited.node);
+        }
+    }
+    return true;
+}
+
 static void propose_next(struct member *m)
 {
     struct member_locks *l = &m->locks;
@@ -173,7 +221,7 @@ static void propose_next(struct member *m)
     }
     l->retry_ms = 0;
     if (l->role == LOCKS_CLEARING && may_propose(m)) {
-        if (tsdb_lease_count(m->db) > 0) {
+        if (!inherit_leases(m)) {
             propose(m, (struct lease_change){.action = LEASE_END_ALL});
             return;
         }
@@ -261,20 +309,26 @@ static void serve_call(struct member *m, uint64_t node, const struct lock_messag
     lock_server_receive(m->locks.server, node, message, m->now_ms);
 }
 
-/* Dispatches a lock message. A removed node gets no reply, so its lease expires. */
+/* Whether the server can judge a message now. If not, it gets no reply: the next leader may still
+ * accept its lease, and that of a removed node expires. */
+static bool is_served(const struct member *m, uint64_t node, const struct lock_message *message)
+{
+    const struct member_locks *l = &m->locks;
+    return l->server != NULL && (l->role == LOCKS_SERVING || message->lease == 0) &&
+           (node == own_id(m) || configuration_find(&m->configuration, node) != NULL);
+}
+
 static void take_message(struct member *m, uint64_t node, const struct lock_message *message)
 {
     struct member_locks *l = &m->locks;
+    bool is_about_offer = message->token == 0;
     switch (message->kind) {
     case LOCK_MESSAGE_CALL:
     case LOCK_MESSAGE_PING:
     case LOCK_MESSAGE_LEAVE:
-        if (l->server == NULL && message->lease != 0) {
-            send_message(
-                m, node,
-                &(struct lock_message){.kind = LOCK_MESSAGE_ENDED, .token = message->token});
-        } else if (l->server != NULL &&
-                   (node == own_id(m) || configuration_find(&m->configuration, node) != NULL)) {
+        if (is_about_offer) {
+            lock_client_receive(l->client, node, message, m->now_ms);
+        } else if (is_served(m, node, message)) {
             serve_call(m, node, message);
         }
         break;
@@ -283,7 +337,11 @@ static void take_message(struct member *m, uint64_t node, const struct lock_mess
         break;
     case LOCK_MESSAGE_REPLY:
     case LOCK_MESSAGE_ENDED:
-        lock_client_receive(l->client, node, message, m->now_ms);
+        if (!is_about_offer) {
+            lock_client_receive(l->client, node, message, m->now_ms);
+        } else if (message->kind == LOCK_MESSAGE_ENDED && is_served(m, node, message)) {
+            serve_call(m, node, message);
+        }
         break;
     case LOCK_MESSAGE_LISTING:
         take_listing(m, message);
@@ -357,6 +415,13 @@ void member_locks_peer_up(struct member *m, uint64_t peer_id)
     }
 }
 
+void member_locks_peer_down(struct member *m, uint64_t peer_id)
+{
+    if (m->locks.server != NULL) {
+        lock_server_unlinked(m->locks.server, peer_id);
+    }
+}
+
 /* --- for the SQL sessions --- */
 
 void member_locks_set_user(struct member *m, const struct member_lock_user *user)
@@ -406,7 +471,7 @@ void member_locks_open(struct member *m)
  * the server's callbacks. */
 void member_locks_stop(struct member *m)
 {
-    lock_client_set_leader(m->locks.client, 0);
+    lock_client_set_leader(m->locks.client, 0, 0, m->now_ms);
     lock_client_lose(m->locks.client, 0, "the node is stopping");
 }
 

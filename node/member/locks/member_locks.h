@@ -2,11 +2,12 @@
 /* The locks of SQL sessions (safety-rules.md L). Every node runs a lock client. The leader, or a
  * standalone node, also runs the lock server and proposes its changes of leases.
  *
- *   FOLLOWING ── the node leads ──► CLEARING ── no earlier lease is live ──► SERVING
- *       ▲───────────────────────────────┴───────── another term ────────────────┘
+ *   FOLLOWING ── the node leads ──► CLEARING ── earlier leases are ended or inherited ──► SERVING
+ *       ▲───────────────────────────────┴───────── another term ─────────────────────────────┘
  *
- * CLEARING waits until the log of earlier leaders is applied, and ends their leases if there are
- * any. A node without peers keeps its locks while it enters or leaves Raft. The leader's own client
+ * CLEARING waits until the log of earlier leaders is applied. It then offers their leases to the
+ * nodes that are there, or ends all if none is.
+ * A node without peers keeps its locks while it enters or leaves Raft. The leader's own client
  * uses the same messages as the others, without a network. */
 #ifndef TIDEMARK_NODE_MEMBER_LOCKS_MEMBER_LOCKS_H
 #define TIDEMARK_NODE_MEMBER_LOCKS_MEMBER_LOCKS_H
@@ -18,6 +19,8 @@
 /* How long a node keeps its lease without a reply from the leader: this many election timeouts,
  * with a minimum. */
 enum { MEMBER_LEASE_ELECTIONS = 4, MEMBER_LEASE_MS_MIN = 2000 };
+/* How many election timeouts a new leader waits for a node to claim its locks. */
+enum { MEMBER_CLAIM_ELECTIONS = 2 };
 
 /* The callbacks of the component that passes the lock requests of this node's SQL sessions to the
  * member. */
@@ -39,6 +42,7 @@ struct member_locks {
 
     enum member_locks_role role;
     uint64_t term;              /* the term in which this node leads */
+    uint64_t server_term;       /* the term in which the server was opened */
     struct lock_server *server; /* NULL while FOLLOWING */
     struct lock_client *client;
     struct member_lock_user user;
@@ -80,5 +84,6 @@ void member_locks_flush(struct member *m);
 uint64_t member_locks_deadline_ms(const struct member *m); /* UINT64_MAX: none */
 void member_locks_message(struct member *m, uint64_t peer_id, struct bytes encoded);
 void member_locks_peer_up(struct member *m, uint64_t peer_id);
+void member_locks_peer_down(struct member *m, uint64_t peer_id);
 
 #endif

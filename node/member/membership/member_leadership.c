@@ -66,11 +66,25 @@ bool member_leadership_is_moving(const struct member *m)
     return m->replica != NULL && replica_status(m->replica).transferee != 0;
 }
 
+enum err_code member_leadership_transfer_to(struct member *m, uint64_t id, struct err *e)
+{
+    member_propose_batch(m); /* the replica would refuse it during the transfer */
+    if (m->replica == NULL) {
+        return err_set(e, ERR_UNAVAILABLE, "the node is stopping");
+    }
+    struct event ev = {.type = EVENT_TRANSFER, .id = id};
+    enum err_code code = member_raft_step(m, &ev, e);
+    if (code == ERR_OK) {
+        member_handover_begin(m);
+    }
+    return code;
+}
+
 void member_leadership_transfer(struct member *m)
 {
-    struct event ev = {.type = EVENT_TRANSFER, .id = member_leadership_successor(m)};
-    if (ev.id != 0) {
-        (void)member_raft_step(m, &ev, NULL); /* refused while another transfer is under way */
+    uint64_t id = member_leadership_successor(m);
+    if (id != 0) {
+        (void)member_leadership_transfer_to(m, id, NULL); /* refused during another transfer */
     }
 }
 
@@ -83,7 +97,7 @@ void member_transfer(struct member *m, const char *name, struct member_request *
         return;
     }
     const struct server *to = member_server_named(m, name, true);
-    struct event ev = {.type = EVENT_TRANSFER, .id = to == NULL ? 0 : to->id};
+    uint64_t id = to == NULL ? 0 : to->id;
     const char *trouble = to == NULL ? NULL : member_peer_store_trouble(m, to->id);
     struct err e;
     if (m->state == MEMBER_STANDALONE) {
@@ -96,11 +110,11 @@ void member_transfer(struct member *m, const char *name, struct member_request *
     } else if (!member_is_leader(m)) {
         member_reply_error(r, ERR_NOT_LEADER, "%s",
                            member_why_not_here(m, "only the leader can transfer leadership"));
-    } else if (ev.id == member_hard(m)->directory_id) {
+    } else if (id == member_hard(m)->directory_id) {
         member_reply_error(r, ERR_STATE, "'%s' leads already", name);
     } else if (trouble != NULL) {
         member_reply_error(r, ERR_STATE, "'%s' lags, so choose another node: %s", name, trouble);
-    } else if (member_raft_step(m, &ev, &e) != ERR_OK) {
+    } else if (member_leadership_transfer_to(m, id, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
         request_list_push(&m->leadership.transfers, r);

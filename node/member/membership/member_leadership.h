@@ -33,6 +33,9 @@ bool member_leadership_is_moving(const struct member *m);
 /* The connected voter that can lead best. A fit one is preferred, then one that reaches more voters,
  * then the one with most of the log. 0: all are absent or stalled, or we do not lead. */
 uint64_t member_leadership_successor(const struct member *m);
+/* Starts a transfer to the voter 'id', or with 0 to the one with most of the log. Open requests are
+ * carried over (member_handover.h). 'e' may be NULL. */
+enum err_code member_leadership_transfer_to(struct member *m, uint64_t id, struct err *e);
 /* Starts a transfer to the successor, if there is one. May be called
  * repeatedly. */
 void member_leadership_transfer(struct member *m);

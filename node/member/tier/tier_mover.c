@@ -259,9 +259,9 @@ static void step_aside(struct member *m)
     }
     t->stalled_ms = m->now_ms;
     t->stalled_index = m->applied_index;
-    struct event ev = {.type = EVENT_TRANSFER, .id = find_voter_ahead(m)};
-    if (member_is_leader(m) && ev.id != 0) {
-        (void)member_raft_step(m, &ev, NULL); /* refused while another transfer is under way */
+    uint64_t ahead = find_voter_ahead(m);
+    if (member_is_leader(m) && ahead != 0) {
+        (void)member_leadership_transfer_to(m, ahead, NULL); /* refused during another transfer */
     }
 }
 

@@ -124,6 +124,7 @@ static bool lock_tables(struct sql_execution *x)
         }
         const struct lock_request request = {&lock, 1, k->nowait ? LOCK_NOWAIT : LOCK_WAIT, NULL};
         (void)sql_locks_acquire(locks, c, &request, t->name, NULL);
+        sql_locks_forbid_retaking(locks);
     }
     if (sql_locks_savepoint(locks) > mark) {
         return true;

@@ -13,7 +13,7 @@
 #include "proto/cluster_version.h"
 #include "sql/core/sql_guard.h"
 #include "sql/locks/sql_lock_backend.h"
-#include "sql/session/sql_backend.h"
+#include "sql/session/sql_trial.h"
 #include "tsdb/catalog/catalog.h"
 
 enum { RELEASE_BATCH = 256, KEPT_CAPACITY_MAX = 256, SUBJECT_SIZE = 320 };
@@ -40,7 +40,8 @@ struct sql_locks {
 
     uint64_t lease;   /* 0: the session uses no lease */
     bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
-    uint64_t index;   /* the highest log index that came with any grant */
+    bool forbids_retaking;
+    uint64_t index; /* the highest log index that came with any grant */
     /* The log index that sql_locks_catch_up() last saw applied on this node. */
     uint64_t index_applied;
     struct lock_map held;
@@ -184,10 +185,57 @@ static bool fail_lost(const struct sql_locks *l, struct sql_context *c)
     return false;
 }
 
+/* Whether the lock only makes rivals wait. Applying checks keys, names and table versions itself. */
+static bool is_of_insert(struct lock lock)
+{
+    return lock.space == LOCK_SPACE_KEY || lock.space == LOCK_SPACE_NAME ||
+           (lock.space == LOCK_SPACE_TABLE && lock.mode <= LOCK_ROW_EXCLUSIVE);
+}
+
+static bool may_retake(const struct sql_locks *l)
+{
+    bool may = l->lease != 0 && !l->keeps_lease && !l->forbids_retaking &&
+               LIST_EMPTY(&l->of_session) && l->held.count == l->taken_count &&
+               l->taken_count <= LOCK_LIMIT_REQUEST;
+    for (size_t i = 0; may && i < l->taken_count; i++) {
+        may = is_of_insert(l->taken[i]) || sql_is_weakened(l->backend, SQL_WEAKEN_RETAKING);
+    }
+    return may;
+}
+
+void sql_locks_forbid_retaking(struct sql_locks *l)
+{
+    l->forbids_retaking = true;
+}
+
+bool sql_locks_retake(struct sql_locks *l)
+{
+    if (!may_retake(l)) {
+        return false;
+    }
+    const struct sql_backend *b = l->backend;
+    struct sql_lock_call call = {
+        {l->taken, l->taken_count, LOCK_WAIT, NULL}, l->timeout_ms, 0, {0}};
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    b->locks->give_up_lease(b->self, l->lease); /* the node may not know of its end yet */
+    sql_activity_set_lock_wait(l->activity, lock_space_name(l->taken[0].space));
+    bool is_granted =
+        b->locks->acquire(b->self, &call, &e) == ERR_OK && call.response.outcome == LOCK_GRANTED;
+    sql_activity_set_lock_wait(l->activity, NULL);
+    if (is_granted) {
+        l->lease = call.lease;
+        l->index = call.response.index > l->index ? call.response.index : l->index;
+        follow_lease(l);
+    }
+    sql_guard_resume(was_paused);
+    return is_granted;
+}
+
 bool sql_locks_check(struct sql_locks *l, struct sql_context *c)
 {
     return l->lease == 0 || l->backend->locks->has_lease(l->backend->self, l->lease) ||
-           fail_lost(l, c);
+           sql_locks_retake(l) || fail_lost(l, c);
 }
 
 void sql_locks_give_up_lease(struct sql_locks *l)
@@ -292,12 +340,17 @@ static bool ask_leader(struct sql_locks *l, struct sql_context *c, struct lock_r
         return fail_full(c, "one session", LOCK_LIMIT_SESSION);
     }
     bool waits = request.policy == LOCK_WAIT && request.count > 0;
-    struct sql_lock_call call = {request, waits ? l->timeout_ms : 0, l->lease, {0}};
+    struct sql_lock_call call;
     struct err e;
-    sql_activity_set_lock_wait(
-        l->activity, waits ? lock_space_name(request.locks[request.count - 1].space) : NULL);
-    enum err_code code = l->backend->locks->acquire(l->backend->self, &call, &e);
-    sql_activity_set_lock_wait(l->activity, NULL);
+    enum err_code code = ERR_FENCED;
+    for (unsigned i = 0;
+         i <= SQL_LOCKS_RETAKES_MAX && code == ERR_FENCED && (i == 0 || sql_locks_retake(l)); i++) {
+        call = (struct sql_lock_call){request, waits ? l->timeout_ms : 0, l->lease, {0}};
+        sql_activity_set_lock_wait(
+            l->activity, waits ? lock_space_name(request.locks[request.count - 1].space) : NULL);
+        code = l->backend->locks->acquire(l->backend->self, &call, &e);
+        sql_activity_set_lock_wait(l->activity, NULL);
+    }
     if (code == ERR_DEADLINE) {
         char subject[SUBJECT_SIZE];
         sql_fail(c, SQLSTATE_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
@@ -456,6 +509,7 @@ void sql_locks_release_to(struct sql_locks *l, size_t mark)
 void sql_locks_end_transaction(struct sql_locks *l)
 {
     l->keeps_lease = false;
+    l->forbids_retaking = false;
     sql_locks_release_to(l, 0);
     if (l->taken_capacity > KEPT_CAPACITY_MAX) {
         mem_free(l->taken);

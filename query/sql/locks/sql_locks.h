@@ -10,6 +10,9 @@
  * outcome of such a command stays unknown, the node gives up its lease. So no lock goes to another
  * session while a command of its holder can still take effect.
  *
+ * There is one exception. No result depends on the locks that inserts and new relations take. A
+ * session that holds only such locks takes them again under a new lease (safety-rules.md L11).
+ *
  * Functions that return false have set the context's error. They may be called under a guard
  * (sql_guard.h). */
 #ifndef TIDEMARK_SQL_LOCKS_SQL_LOCKS_H
@@ -17,6 +20,8 @@
 
 #include "locks/lock.h"
 #include "sql/core/sql_context.h"
+
+enum { SQL_LOCKS_RETAKES_MAX = 8 }; /* for one request or command */
 
 struct sql_activity;
 struct sql_locks;
@@ -54,7 +59,12 @@ uint64_t sql_locks_lease(struct sql_locks *l, struct sql_context *c);
 /* If the session uses a lease, the node gives it up, and the leader ends it through the log. All
  * sessions of the node lose their locks, so this is a last resort. It does not wait. */
 void sql_locks_give_up_lease(struct sql_locks *l);
-/* Fails with 40001 if the session uses a lease that the node knows to be lost. */
+/* The client relies on a table lock of this transaction, so a lost one is never taken again. */
+void sql_locks_forbid_retaking(struct sql_locks *l);
+/* Call when the session's lease has ended. Waits until the session has its locks again, if they may
+ * be taken again. False: they stay lost. */
+bool sql_locks_retake(struct sql_locks *l);
+/* Fails with 40001 if the node knows that the session's lease is lost, and its locks stay lost. */
 bool sql_locks_check(struct sql_locks *l, struct sql_context *c);
 
 /* --- for the transaction --- */

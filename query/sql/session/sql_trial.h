@@ -13,6 +13,7 @@ enum sql_weaken {
     SQL_WEAKEN_CLOSURES = 1 << 1,
     SQL_WEAKEN_GRANTS = 1 << 2, /* L7: a statement's row is not compared at the grant's index */
     SQL_WEAKEN_CONFIRMATION = 1 << 3, /* L8: a statement without a change gets no read barrier */
+    SQL_WEAKEN_RETAKING = 1 << 4,     /* L11: lost locks of any kind are taken again */
 };
 
 struct sql_trial {

@@ -228,3 +228,76 @@ TEST(sql_read_committed, read_only_ends_with_the_savepoint_after_which_it_was_se
                "on\nRELEASE\nDELETE 1");
     rivals_close(&r);
 }
+
+/* --- a lost lease (L11) --- */
+
+static void lose_lease(void *rivals)
+{
+    session_node_end_lease(&((struct rivals *)rivals)->node);
+}
+
+TEST(sql_read_committed, inserts_into_every_kind_of_table_outlast_their_lease)
+{
+    static const char *const steps[] = {
+        "BEGIN; INSERT INTO p VALUES (4)",
+        "CREATE TABLE n (id serial PRIMARY KEY); INSERT INTO n DEFAULT VALUES",
+        "INSERT INTO c VALUES (11, 4), (10, 1) ON CONFLICT DO NOTHING",
+        "INSERT INTO h VALUES ('epoch'); INSERT INTO m (time, host, rack) VALUES (1, 'c', 3)",
+        "INSERT INTO k DEFAULT VALUES",
+        "COMMIT"};
+    for (int is_noticed = 0; is_noticed < 2; is_noticed++) {
+        struct rivals r;
+        rivals_open(&r, "");
+        EXPECT_DONE(&r.a, "CREATE TABLE h (ts timestamptz PRIMARY KEY) WITH (tsdb.hypertable);"
+                          "CREATE TABLE k (id serial)");
+        for (size_t i = 0; i < SQL_COUNT(steps); i++) {
+            r.node.context = &r;
+            r.node.before_proposal = is_noticed != 0 ? NULL : lose_lease;
+            EXPECT_DONE(&r.a, steps[i]);
+            if (is_noticed != 0) {
+                lose_lease(&r);
+            }
+        }
+        EXPECT_RUN(&r.b, "SELECT count(*) FROM n, h, m, k, c WHERE c.p = 4", "1");
+        rivals_close(&r);
+    }
+}
+
+TEST(sql_read_committed, inserts_whose_locks_were_lost_commit_only_if_they_are_still_valid)
+{
+    static const char *const cases[][2] = {
+        {"INSERT INTO c VALUES (12, 2)", "COMMIT"},
+        {"INSERT INTO c VALUES (11, 1)", "ERROR 23505"},
+        {"DELETE FROM p WHERE id = 2", "ERROR 23503"},
+        {"ALTER TABLE c ADD CHECK (id <> 11)", "ERROR 40001"},
+        {"DROP TABLE c", "ERROR 40001"},
+        {"CREATE TABLE n (v text)", "ERROR 40001"},
+        {"SET lock_timeout = 0; BEGIN; LOCK c IN SHARE MODE", "ERROR 40001"},
+    };
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        test_context("%s", cases[i][0]);
+        struct rivals r;
+        rivals_open(&r, "");
+        EXPECT_DONE(&r.a, "BEGIN; CREATE TABLE n (id int); INSERT INTO c VALUES (11, 2)");
+        lose_lease(&r);
+        EXPECT_DONE(&r.b, cases[i][0]);
+        EXPECT_RUN(&r.a, "COMMIT", cases[i][1]);
+        rivals_close(&r);
+    }
+}
+
+TEST(sql_read_committed, a_lock_that_the_client_relies_on_is_not_taken_again)
+{
+    static const char *const texts[] = {"LOCK p IN ROW SHARE MODE", "TABLE p FOR SHARE",
+                                        "SELECT pg_advisory_xact_lock(1)", INCREMENT};
+    for (size_t i = 0; i < SQL_COUNT(texts); i++) {
+        test_context("%s", texts[i]);
+        struct rivals r;
+        rivals_open(&r, "");
+        EXPECT_DONE(&r.a, "BEGIN; INSERT INTO p VALUES (4)");
+        EXPECT_DONE(&r.a, texts[i]);
+        lose_lease(&r);
+        EXPECT_RUN(&r.a, "COMMIT", "ERROR 40001");
+        rivals_close(&r);
+    }
+}

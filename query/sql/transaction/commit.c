@@ -45,7 +45,7 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
 static enum err_code propose_for(struct sql_transaction *t, enum command_kind kind,
                                  struct bytes body, struct tsdb_result *result, struct err *e)
 {
-    enum err_code code = t->backend->propose(t->backend->self, kind, body, result, e);
+    enum err_code code = sql_transaction_send(t, kind, body, result, e);
     if (code == ERR_OK) {
         write_losses_add(&t->losses, &result->losses);
     }
@@ -314,8 +314,7 @@ uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bo
     enum err_code code =
         is_version_1(t)
             ? cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "a transaction id")
-            : t->backend->propose(t->backend->self, COMMAND_TRANSACTION, buf_bytes(&body), &result,
-                                  &e);
+            : sql_transaction_send(t, COMMAND_TRANSACTION, buf_bytes(&body), &result, &e);
     buf_deinit(&body);
     if (code == ERR_OK) {
         t->id = result.index;

@@ -147,7 +147,7 @@ static enum err_code commit_apart(struct sql_transaction *t, const struct sql_de
 {
     struct tsdb_result result;
     if (d->next == NULL) {
-        return t->backend->propose(t->backend->self, d->kind, d->body, &result, e);
+        return sql_transaction_send(t, d->kind, d->body, &result, e);
     }
     struct buf steps = {0};
     struct buf body = {0};
@@ -159,7 +159,7 @@ static enum err_code commit_apart(struct sql_transaction *t, const struct sql_de
     }
     transaction_put_stamp(&steps, &(struct stamp){0});
     enum err_code code =
-        t->backend->propose(t->backend->self, COMMAND_TRANSACTION, buf_bytes(&steps), &result, e);
+        sql_transaction_send(t, COMMAND_TRANSACTION, buf_bytes(&steps), &result, e);
     buf_deinit(&body);
     buf_deinit(&steps);
     if (code == ERR_OK) {

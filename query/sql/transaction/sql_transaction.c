@@ -180,6 +180,17 @@ int64_t sql_transaction_setting(const struct sql_transaction *t, enum setting_ke
     return value;
 }
 
+enum err_code sql_transaction_send(struct sql_transaction *t, enum command_kind kind,
+                                   struct bytes body, struct tsdb_result *result, struct err *e)
+{
+    enum err_code code = t->backend->propose(t->backend->self, kind, body, result, e);
+    for (unsigned i = 0;
+         i < SQL_LOCKS_RETAKES_MAX && code == ERR_FENCED && sql_locks_retake(t->locks); i++) {
+        code = t->backend->propose(t->backend->self, kind, body, result, e);
+    }
+    return code;
+}
+
 enum err_code sql_transaction_control(struct sql_transaction *t, const struct table_control *k,
                                       struct tsdb_result *result, struct err *e)
 {
@@ -187,9 +198,8 @@ enum err_code sql_transaction_control(struct sql_transaction *t, const struct ta
     bool was_paused = sql_guard_pause();
     struct buf body = {0};
     table_control_put(&body, k);
-    enum err_code code =
-        t->backend->propose(t->backend->self, COMMAND_TABLE_CONTROL, buf_bytes(&body),
-                            result != NULL ? result : &ignored, e);
+    enum err_code code = sql_transaction_send(t, COMMAND_TABLE_CONTROL, buf_bytes(&body),
+                                              result != NULL ? result : &ignored, e);
     buf_deinit(&body);
     sql_guard_resume(was_paused);
     return code;

@@ -198,6 +198,10 @@ void sql_transaction_show(struct sql_transaction *t);
  * NULL for other steps. */
 bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,
                               const struct table *table, enum step_kind kind, struct buf *body);
+/* Proposes a command. If it is refused because the locks were lost, and they can be taken again,
+ * it is proposed again. */
+enum err_code sql_transaction_send(struct sql_transaction *t, enum command_kind kind,
+                                   struct bytes body, struct tsdb_result *result, struct err *e);
 /* Proposes a TABLE_CONTROL command. 'result' may be NULL. */
 enum err_code sql_transaction_control(struct sql_transaction *t, const struct table_control *k,
                                       struct tsdb_result *result, struct err *e);
