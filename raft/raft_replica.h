@@ -130,6 +130,8 @@ struct raft_succession {
     uint64_t term;        /* the turn is valid only in this term */
     uint64_t earliest_ms; /* the earliest time for the turn */
     unsigned retries_left;
+    uint64_t denied_id; /* the last candidate whose pre-vote was denied in favour of the leader */
+    uint64_t denied_ms;
     uint64_t took_over_ms; /* when this node last campaigned without a pre-vote, or 0 */
     uint64_t led_ms;       /* when this node last stopped leading, or 0 */
     bool is_shunned;

@@ -47,6 +47,12 @@ static bool is_voter(const struct replica *r)
     return configuration_is_voter(raft_history_last(&r->history), r->options.id);
 }
 
+/* Whether a candidate needs the votes of all voters but the lost leader. */
+static bool needs_all_survivors(const struct replica *r)
+{
+    return configuration_voters(raft_history_last(&r->history)) <= 4;
+}
+
 static void plan(struct replica *r, enum raft_turn turn, uint64_t wait_ms)
 {
     CHECK(turn != RAFT_TURN_NONE);
@@ -127,8 +133,16 @@ enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct
     }
     CHECK(r->succession.leader == r->leader_id);
     uint64_t step_ms = turn_ms(r) < DEAD_TURN_MS_MAX ? turn_ms(r) : DEAD_TURN_MS_MAX;
-    r->succession.dead = true;
-    plan(r, RAFT_TURN_DEAD, place_of(r, r->options.id) * step_ms);
+    struct raft_succession *s = &r->succession;
+    unsigned place = place_of(r, r->options.id);
+    /* A voter that learned of the death first has used its turn in vain. Among five voters it may
+     * still win without us. */
+    if (s->denied_id != 0 && r->now_ms - s->denied_ms <= step_ms &&
+        place_of(r, s->denied_id) < place && needs_all_survivors(r)) {
+        place--;
+    }
+    s->dead = true;
+    plan(r, RAFT_TURN_DEAD, place * step_ms);
     return ERR_OK;
 }
 
@@ -160,25 +174,30 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
 {
     struct raft_succession *s = &r->succession;
     CHECK(!r->stopped);
-    if (r->core.state == RAFT_LEADER || raft_succession_hears_leader(r) ||
-        request->term < r->hard_term) {
+    if (r->core.state == RAFT_LEADER || request->term < r->hard_term) {
+        return;
+    }
+    if (raft_succession_hears_leader(r)) {
+        s->denied_id = request->pre_vote ? request->candidate_id : 0;
+        s->denied_ms = r->now_ms;
         return;
     }
     CHECK(request->candidate_id != r->options.id);
     int ahead = compare_logs(r, request);
     unsigned place = place_of(r, r->options.id);
     if (r->core.state == RAFT_CANDIDATE && !r->core.candidate_state.in_pre_vote) {
-        /* A rival in our term. Either may still win with the votes that are under way. */
+        /* A rival in our term. Either may still win with the votes that are under way, unless
+         * it needs the other's. */
         bool better = ahead > 0 || (ahead == 0 && place < place_of(r, request->candidate_id));
         if (!request->pre_vote && better) {
-            retry(r, 1);
+            retry(r, s->dead && needs_all_survivors(r) ? 0 : 1);
         }
     } else if (ahead > 0) {
         /* Our log is better, so plan a campaign, but do not disturb an election that can
          * succeed. If we have voted for a third node, wait for its result. With more than four
          * voters, the candidate can win without us and the lost leader, so give it one more
          * turn. Otherwise its turn is over. */
-        bool may_win = configuration_voters(raft_history_last(&r->history)) > 4;
+        bool may_win = !needs_all_survivors(r);
         unsigned turns_over = place_of(r, request->candidate_id) < place ? 1 : 0;
         if (r->leader_id != 0 || r->hard_vote == 0) {
             retry(r, may_win ? place + 1 : place - turns_over);

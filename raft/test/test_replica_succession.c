@@ -16,6 +16,7 @@ struct loss {
     bool dead;       /* the followers are told so; else the leader is only silent */
     bool uneven;     /* the leader's last entry reaches only some followers */
     bool collide;    /* the second voter is told a turn earlier, so that two campaign at once */
+    bool near;       /* the nodes share a machine, and are told within a few milliseconds */
     unsigned rounds; /* leaders that are lost one after the other; 0: one */
 };
 
@@ -48,8 +49,9 @@ static uint64_t lose_leader(struct cluster *c, uint64_t leader, const struct los
     uint64_t notice_ms[CLUSTER_NODES_MAX + 1] = {0};
     uint64_t first = leader == 1 ? 2 : 1;
     for (uint64_t id = 1; id <= loss->voters; id++) {
-        notice_ms[id] = loss->collide ? 3 + (id == first ? 50 : 0)
-                                      : 3 + random_below(cluster_random(c), NOTICE_MS_MAX);
+        notice_ms[id] = loss->collide
+                            ? 3 + (id == first ? 50 : 0)
+                            : 3 + random_below(cluster_random(c), loss->near ? 5 : NOTICE_MS_MAX);
     }
     cluster_crash(c, leader, false);
     uint64_t ms = 0;
@@ -66,13 +68,14 @@ static uint64_t lose_leader(struct cluster *c, uint64_t leader, const struct los
 
 static uint64_t longest_gap(uint64_t seed, const struct loss *loss)
 {
-    struct cluster *c = cluster_open(&(struct cluster_options){.seed = seed,
-                                                               .nodes = loss->voters,
-                                                               .voters = loss->voters,
-                                                               .net_min_ms = 1,
-                                                               .net_max_ms = 2,
-                                                               .disk_min_ms = 1,
-                                                               .disk_max_ms = SYNC_MS_MAX});
+    struct cluster *c =
+        cluster_open(&(struct cluster_options){.seed = seed,
+                                               .nodes = loss->voters,
+                                               .voters = loss->voters,
+                                               .net_min_ms = 1,
+                                               .net_max_ms = loss->near ? 1 : 2,
+                                               .disk_min_ms = 1,
+                                               .disk_max_ms = loss->near ? 2 : SYNC_MS_MAX});
     uint64_t longest = 0;
     for (unsigned i = 0; i == 0 || i < loss->rounds; i++) {
         uint64_t leader = cluster_run_to_leader(c, LIMIT_MS);
@@ -123,14 +126,22 @@ TEST(replica_succession, a_first_candidate_with_a_short_log_costs_no_timeout)
 
 TEST(replica_succession, a_split_vote_costs_no_timeout)
 {
-    expect_gaps((struct loss){.voters = 3, .dead = true, .collide = true}, 200, 250);
-    expect_gaps((struct loss){.voters = 3, .dead = true, .collide = true, .uneven = true}, 200,
-                250);
+    expect_gaps((struct loss){.voters = 3, .dead = true, .collide = true}, 110, 130);
+    expect_gaps((struct loss){.voters = 3, .dead = true, .collide = true, .uneven = true}, 110,
+                130);
 }
 
 TEST(replica_succession, leaders_that_die_in_quick_succession_cost_no_timeout)
 {
     expect_gaps((struct loss){.voters = 3, .dead = true, .uneven = true, .rounds = 5}, 200, 250);
+}
+
+/* After a lost election, the first voter begins with a pre-vote. The second may not know of the
+ * death yet. */
+TEST(replica_succession, near_nodes_replace_a_dead_leader_without_waiting_for_a_turn)
+{
+    expect_gaps((struct loss){.voters = 3, .dead = true, .uneven = true, .near = true, .rounds = 8},
+                35, 40);
 }
 
 TEST(replica_succession, a_silent_leader_costs_little_more_than_one_timeout)
