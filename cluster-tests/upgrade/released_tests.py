@@ -36,6 +36,8 @@ DIFFERENCES = [
     ("sql-clients/test_downsampling.py", r"(?<=deletes the rows before \.\*\\n)(?=\)\{2\})",
      r"(NOTICE: .* reaches expired times .*\\n)?"),
     ("metrics/test_promql.py", r"(START \+ 3 \* HOUR\)), \(\{\}, \[\]\)", r"\1[0], {}"),
+    # The survivors of a failover keep their locks.
+    ("sql_locks.py", "def test_a_failover_closes", "def omitted_a_failover_closes"),
     # Messages use PostgreSQL's term.
     ("sql_users.py", "has no right", "has no privilege"),
     ("mqtt.py", "has no right", "has no privilege"),
