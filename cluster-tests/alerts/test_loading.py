@@ -129,7 +129,7 @@ class Loading(AlertCase):
                  "{record: a, expr: up, for: 1s}", "{record: a, expr: up, annotations: {}}",
                  "{record: a, expr: up, annotations: {a: b}}", "{record: 'a{b=\"c\"}', expr: up}",
                  "{record: a, expr: up, labels: {a: '{{ if }}'}}", "{alert: A}", "{expr: up}",
-                 "{alert: A, expr: up, annotations: {a: '{{ if 1 }}'}}",
+                 "{alert: A, expr: up, labels: {a: '{{ if 1 }}'}}",
                  "{alert: A, expr: up, labels: {a: '{{ gt $value 1 }}'}}",
                  "{alert: A, expr: up, labels: {__name__: a}}",
                  "&a {alert: A, expr: up}, &b {alert: B, expr: up, for: 1m}, {<<: [*a, *b]}"]

@@ -53,9 +53,8 @@ static void check_findings(struct sql_execution *x, const struct rule *r, struct
     const uint8_t *tolerated = NULL;
     for (uint32_t i = 0; i < findings.count && !sql_failed(x->context); i++) {
         const struct alert_template_finding *f = findings.items[i];
-        bool is_grave = f->kind == TEMPLATE_UNENDED
-                            ? f->is_of_label || r->file[0] != '\0'
-                            : f->is_of_label && f->kind == TEMPLATE_MALFORMED;
+        bool is_grave =
+            f->is_of_label && (f->kind == TEMPLATE_UNENDED || f->kind == TEMPLATE_MALFORMED);
         if (is_grave && !is_imported && f->source.data != tolerated && !is_stored(x, r, f)) {
             sql_fail(x->context, SQLSTATE_INVALID_OBJECT_DEFINITION, "alert \"%s\": %s", r->name,
                      f->text);
