@@ -44,7 +44,7 @@ cluster_python_test(transfers operations/transfers.py BUSY SKIP_CODE)
 cluster_python_test(transfers.full operations/transfers.py BUSY SKIP_CODE LABELS nightly
     ENVIRONMENT TIDEMARK_ROUNDS=full)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
-cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks)
+cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks OneNode)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)
 cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.

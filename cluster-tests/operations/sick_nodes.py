@@ -59,10 +59,10 @@ class SickCase(unittest.TestCase):
         self.assertFalse(self.writer.done() and self.writer.exception())
 
     def check_rows(self):
-        self.stopping.set()
         self.heal()
-        self.writer.result()
         self.nodes.wait("a healthy cluster", self.nodes.healthy, 60)
+        self.stopping.set()
+        self.writer.result()
         for node in range(self.nodes.count):
             self.assertEqual(self.nodes.psql("SELECT count(*) FROM m", node),
                              str(self.acknowledged))
@@ -142,7 +142,7 @@ class OneNode(SickCase):
         self.assertIn("is stalled", self.nodes.nodes()[f"n{sick + 1}"]["message"])
         self.check_rows()
 
-    def test_a_lagging_follower_gives_up_its_row_locks_and_still_answers_plain_reads(self):
+    def test_a_lagging_follower_gives_up_its_row_locks_and_still_inserts_and_reads(self):
         self.start(3)
         well, sick = self.nodes.followers()
         self.write_through(well)
@@ -156,7 +156,8 @@ class OneNode(SickCase):
                     return str(error)
             self.assertIn("lagging node", self.nodes.wait("a refused update", update))
             self.nodes.psql("SET lock_timeout = '20s'; UPDATE shared SET n = -1", well)
-            self.assertEqual(connection.execute("SELECT n FROM shared").fetchall(), [(-1,)])
+            connection.execute("INSERT INTO shared VALUES (2, -2)")
+            self.assertEqual(connection.execute("SELECT sum(n) FROM shared").fetchone(), (-3,))
         self.check_rows()
 
 

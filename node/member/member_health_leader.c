@@ -74,6 +74,7 @@ static void step_down(struct member *m, const char *why)
     struct event ev = {.type = EVENT_STEP_DOWN};
     if (!member_health_is_weakened(m, HEALTH_WEAKEN_STEP_DOWN) &&
         member_raft_step(m, &ev, NULL) == ERR_OK) {
+        member_handover_begin(m);
         shun(m);
         log_warn(m->log, "node", "leader-steps-down", "reason=\"%s\"", why);
     }

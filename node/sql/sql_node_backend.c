@@ -73,7 +73,7 @@ static void attempt(struct sql_node_backend *b, struct sql_request *r)
     r->caller = b;
     r->actor = b->actor;
     r->index = 0;
-    r->is_impatient = b->lease != 0;
+    r->is_impatient = b->is_impatient;
     r->lags = false;
     r->result.session_unknown = false;
     r->result.cold = false;
@@ -534,10 +534,11 @@ static void release_locks(void *self, uint64_t lease, const struct lock *locks, 
                     &(struct lock_release){lease, b->process_id, b->index_written, locks, count});
 }
 
-static void use_lease(void *self, uint64_t lease, bool binds_session)
+static void use_lease(void *self, uint64_t lease, bool binds_session, bool is_impatient)
 {
     struct sql_node_backend *b = self;
     b->lease = lease;
+    b->is_impatient = is_impatient;
     atomic_store_explicit(&b->bound_lease, binds_session ? lease : 0, memory_order_relaxed);
 }
 

@@ -140,7 +140,8 @@ struct sql_node_backend {
     enum setting_commit commit; /* the connection's own synchronous_commit */
     uint64_t index_awaited;     /* index of a change that the voters still have to apply; 0: none */
 
-    uint64_t lease; /* the lock lease that the connection's changes carry; 0: none */
+    uint64_t lease;    /* the lock lease that the connection's changes carry; 0: none */
+    bool is_impatient; /* its reads fail on a node that lags, and not only on a stalled one */
     /* The connection must end if this lease is lost; 0: none; any thread may read it. */
     _Atomic uint64_t bound_lease;
     /* Log index at the last lock grant, so that even stale reads see earlier holders' commits. */

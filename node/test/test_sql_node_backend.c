@@ -249,7 +249,7 @@ TEST(sql_node_backend, remote_apply_waits_for_the_voters_that_answer)
 TEST(sql_node_backend, a_change_that_has_lost_its_locks_learns_the_cause_and_the_cure)
 {
     struct fixture *f = fixture_open();
-    f->calls.locks->use_lease(f->calls.self, 7, false);
+    f->calls.locks->use_lease(f->calls.self, 7, false, true);
     EXPECT_ERR(propose(f, "f"), ERR_FENCED);
     EXPECT_CONTAINS(f->err.text, "did not reach it in time; repeat the transaction");
     close_with_trace(f, NULL);
@@ -258,7 +258,7 @@ TEST(sql_node_backend, a_change_that_has_lost_its_locks_learns_the_cause_and_the
 TEST(sql_node_backend, a_lock_holder_settles_its_change_or_gives_up_the_lease)
 {
     struct fixture *f = fixture_open();
-    f->calls.locks->use_lease(f->calls.self, 7, false);
+    f->calls.locks->use_lease(f->calls.self, 7, false, true);
     EXPECT_ERR(propose(f, "?f"), ERR_FENCED);
     f->interruption = "cancelled";
     EXPECT_ERR(propose(f, "u"), ERR_CANCELLED);
@@ -273,7 +273,7 @@ TEST(sql_node_backend, a_lock_holder_waits_for_a_leader_but_not_for_a_lagging_no
     struct tsdb_view *view;
     f->script = "lla";
     EXPECT_OK(f->calls.pin_at(f->calls.self, 1, &view, &f->err));
-    f->calls.locks->use_lease(f->calls.self, 7, false);
+    f->calls.locks->use_lease(f->calls.self, 7, false, true);
     f->script = "uua";
     EXPECT_OK(f->calls.pin_at(f->calls.self, 2, &view, &f->err));
     f->script = "ula";
@@ -284,7 +284,7 @@ TEST(sql_node_backend, a_lock_holder_waits_for_a_leader_but_not_for_a_lagging_no
 TEST(sql_node_backend, an_ended_lease_does_not_settle_a_change_without_a_request_id)
 {
     struct fixture *f = fixture_open();
-    f->calls.locks->use_lease(f->calls.self, 7, false);
+    f->calls.locks->use_lease(f->calls.self, 7, false, true);
     f->script = "?f";
     EXPECT_ERR(f->calls.set_setting(f->calls.self, "fsync", "on", &f->trace, &f->err),
                ERR_UNKNOWN_OUTCOME);

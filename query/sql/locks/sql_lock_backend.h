@@ -25,8 +25,9 @@ struct sql_lock_backend {
      * commit. */
     void (*release)(void *self, uint64_t lease, const struct lock *locks, size_t count);
     /* Sets the lease that the session's later commands carry, or 0 for none. With 'binds_session',
-     * the connection is closed when the lease is lost. */
-    void (*use_lease)(void *self, uint64_t lease, bool binds_session);
+     * the connection is closed when the lease is lost. With 'blocks_others', the transaction holds
+     * more than the locks of inserts, so its reads must not wait for a slow node. */
+    void (*use_lease)(void *self, uint64_t lease, bool binds_session, bool blocks_others);
     /* Whether the node still has the lease, as far as it knows. It does not wait. */
     bool (*has_lease)(void *self, uint64_t lease);
     /* Abandons 'lease' if the node still holds it, and the leader then ends it. Does not wait. */

@@ -41,7 +41,8 @@ struct sql_locks {
     uint64_t lease;   /* 0: the session uses no lease */
     bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
     bool forbids_retaking;
-    uint64_t index; /* the highest log index that came with any grant */
+    size_t insert_count; /* the locks of the transaction for which is_of_insert() holds */
+    uint64_t index;      /* the highest log index that came with any grant */
     /* The log index that sql_locks_catch_up() last saw applied on this node. */
     uint64_t index_applied;
     struct lock_map held;
@@ -136,6 +137,13 @@ static void set_grants(struct sql_locks *l, struct held *h, uint64_t count)
     h->session_grants = count;
 }
 
+/* Whether the lock only makes rivals wait. Applying checks keys, names and table versions itself. */
+static bool is_of_insert(struct lock lock)
+{
+    return lock.space == LOCK_SPACE_KEY || lock.space == LOCK_SPACE_NAME ||
+           (lock.space == LOCK_SPACE_TABLE && lock.mode <= LOCK_ROW_EXCLUSIVE);
+}
+
 static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
 {
     struct held *h = find_held(l, lock);
@@ -152,6 +160,7 @@ static void add_grant(struct sql_locks *l, struct lock lock, bool for_session)
         l->taken = mem_grow(l->taken, &l->taken_capacity, l->taken_count + 1, sizeof *l->taken);
         l->taken[l->taken_count++] = lock;
         l->space_counts[lock.space]++;
+        l->insert_count += is_of_insert(lock) ? 1 : 0;
     }
 }
 
@@ -169,9 +178,11 @@ static bool has_advisory(const struct sql_locks *l)
  * it after each change of the held locks. */
 static void follow_lease(struct sql_locks *l)
 {
+    CHECK(l->insert_count <= l->taken_count);
     if (l->lease != 0) {
         l->lease = l->held.count > 0 || l->keeps_lease ? l->lease : 0;
-        l->backend->locks->use_lease(l->backend->self, l->lease, has_advisory(l));
+        l->backend->locks->use_lease(l->backend->self, l->lease, has_advisory(l),
+                                     l->taken_count > l->insert_count);
     }
 }
 
@@ -185,22 +196,11 @@ static bool fail_lost(const struct sql_locks *l, struct sql_context *c)
     return false;
 }
 
-/* Whether the lock only makes rivals wait. Applying checks keys, names and table versions itself. */
-static bool is_of_insert(struct lock lock)
-{
-    return lock.space == LOCK_SPACE_KEY || lock.space == LOCK_SPACE_NAME ||
-           (lock.space == LOCK_SPACE_TABLE && lock.mode <= LOCK_ROW_EXCLUSIVE);
-}
-
 static bool may_retake(const struct sql_locks *l)
 {
-    bool may = l->lease != 0 && !l->keeps_lease && !l->forbids_retaking &&
-               LIST_EMPTY(&l->of_session) && l->held.count == l->taken_count &&
-               l->taken_count <= LOCK_LIMIT_REQUEST;
-    for (size_t i = 0; may && i < l->taken_count; i++) {
-        may = is_of_insert(l->taken[i]) || sql_is_weakened(l->backend, SQL_WEAKEN_RETAKING);
-    }
-    return may;
+    return l->lease != 0 && !l->keeps_lease && !l->forbids_retaking && LIST_EMPTY(&l->of_session) &&
+           l->held.count == l->taken_count && l->taken_count <= LOCK_LIMIT_REQUEST &&
+           (l->insert_count == l->taken_count || sql_is_weakened(l->backend, SQL_WEAKEN_RETAKING));
 }
 
 void sql_locks_forbid_retaking(struct sql_locks *l)
@@ -500,6 +500,7 @@ void sql_locks_release_to(struct sql_locks *l, size_t mark)
         CHECK(h != NULL);
         h->of_transaction = false;
         l->space_counts[h->lock.space]--;
+        l->insert_count -= is_of_insert(h->lock) ? 1 : 0;
         release_if_unused(l, h);
     }
     send_releases(l);
@@ -570,6 +571,7 @@ static void undo_transaction_grants(struct sql_locks *l)
         note_change(l, h);
         h->of_transaction = false;
         l->space_counts[lock.space]--;
+        l->insert_count -= is_of_insert(lock) ? 1 : 0;
         l->taken_count--;
     }
 }

@@ -82,8 +82,10 @@ static void session_lock_release(void *self, uint64_t lease, const struct lock *
     }
 }
 
-static void session_lock_use_lease(void *self, uint64_t lease, bool binds_session)
+static void session_lock_use_lease(void *self, uint64_t lease, bool binds_session,
+                                   bool blocks_others)
 {
+    (void)blocks_others;
     struct session_link *link = self;
     link->lease = lease;
     link->is_bound = binds_session;
