@@ -62,10 +62,9 @@ class OpenLoad:
         self.stopping.set()
         self.clock.join()
 
-    def drain(self) -> None:
-        """Waits for the open requests, but no longer than their timeout."""
-        self.stop()
-        concurrent.futures.wait(self.requests, self.timeout)
+    def await_requests(self) -> None:
+        """Waits for the requests that are open now, but no longer than their timeout."""
+        concurrent.futures.wait(self.requests.copy(), self.timeout)
 
     def close(self) -> None:
         self.stop()

@@ -90,7 +90,11 @@ class Trial(contextlib.ExitStack):
         begin = time.monotonic() + WARM_SECONDS
         time.sleep(WARM_SECONDS + self.lengths.healthy_seconds)
         end = time.monotonic()
-        time.sleep(WARM_SECONDS)  # so that the fault meets no request of the healthy time
+        for load in self.loads:
+            load.await_requests()  # so that the fault meets none of the healthy time
+            if errors := load.errors():
+                raise Failure(f"{self.system.name} failed without a fault, perhaps because the "
+                              f"machine is busy: {errors[0]}")
         return begin, end
 
     def pass_sick_time(self, fault: Fault, loads: Sequence[OpenLoad]) -> tuple[float, float]:
@@ -101,7 +105,7 @@ class Trial(contextlib.ExitStack):
             end = time.monotonic()
             self.stop_loads()
             for load in loads:
-                load.drain()
+                load.await_requests()
         return begin, end
 
     def finish(self, loads: Sequence[OpenLoad]) -> Figures:
@@ -131,8 +135,6 @@ def latency_figures(loads: Sequence[OpenLoad], healthy: tuple[float, float],
     def worst(times: tuple[float, float], p: int) -> float:
         return float(max(percentile(load.latencies_ms(*times), p) for load in loads))
 
-    if any(each.error and each.due < healthy[1] for load in loads for each in load.outcomes):
-        raise Failure("a request failed before the fault")
     figures = {(name, f"ms p{p}"): worst(times, p)
                for name, times in (("healthy", healthy), (LONGEST[0], sick)) for p in (50, 99)}
     slowdown = max(percentile(load.latencies_ms(*sick), 50)
