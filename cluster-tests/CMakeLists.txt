@@ -50,7 +50,8 @@ cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
 # libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.
 if(NOT TIDEMARK_SANITIZE)
     cluster_python_test(clocks.Guard operations/clocks.py LONG ARGS Guard)
-    cluster_python_test(clocks.Repair operations/clocks.py BUSY SKIP_TEXT ARGS Repair)
+    cluster_python_test(clocks.Repair operations/clocks.py BUSY SKIP_TEXT LABELS cluster nightly
+        ARGS Repair)
 endif()
 
 # Alerts.

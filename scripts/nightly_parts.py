@@ -120,8 +120,8 @@ PARTS = [
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
          ["scripts/build-go-peers duckdb prometheus otel-sender", *build_with_releases("dev")],
          [tests(22, 30, ctest("dev", "-L nightly"))]),
-    Part("clients", "the client-side tests of the last release", build("dev"), [
-        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin")]),
+    Part("clients", "the client-side tests of release 0.4.0", build("dev"), [
+        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
          [simulate(3, 300, {"--tables": 3000, "--slow-links --tables": 500,
                             "--slow-links": 2000})]),

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs the client-side tests of release 0.4.0: released_tests.py PROGRAMS [ctest options]
+"""Runs the client-side tests of a release: released_tests.py PROGRAMS RELEASE [ctest options]
 
 The release's Python tests stand for the programs that users have written, and must pass with
 today's programs. DIFFERENCES has the only edits to them, each with its cause.
@@ -20,7 +20,7 @@ EXCLUDED = (r"^cluster\.(cluster-tests|life|tls.failover|upgrade|docker|console|
             r"manual.(readme|tutorial|metrics))")
 KEEP_NOTHING = '("SET CLUSTER SETTING ts.checkpoint.keep = 0")'
 # A file, a pattern and its replacement.
-DIFFERENCES = [
+DIFFERENCES_0_4 = [
     # Kept checkpoints hold dropped and deleted rows for a day.
     ("backup.py", r"(?=load\(node, 0, 40000\))", f"node.psql{KEEP_NOTHING}; "),
     ("sql_bank.py", r'(?<=autovacuum = off"\))', f"; connection.execute{KEEP_NOTHING}"),
@@ -45,12 +45,13 @@ DIFFERENCES = [
     ("test_login.py", r"assertEqual(?=\(set\(matrix.CALLS\))", "assertLessEqual"),
     ("mqtt.py", 'ROOT / "docs/reference/mqtt.md"', f'ROOT / "{ROOT}/docs/reference/mqtt.md"'),
 ]
+DIFFERENCES = {"0.4.0": DIFFERENCES_0_4, "0.5.0": []}
 
 
-def prepare(folder, programs):
-    execute("git", "-C", ROOT, "archive", f"--output={folder}/source.tar", COMMITS["0.4.0"])
+def prepare(folder, programs, release):
+    execute("git", "-C", ROOT, "archive", f"--output={folder}/source.tar", COMMITS[release])
     execute("tar", "-xf", folder / "source.tar", "-C", folder)
-    for name, pattern, replacement in DIFFERENCES:
+    for name, pattern, replacement in DIFFERENCES[release]:
         path = folder / "cluster-tests" / name
         text, count = re.subn(pattern, replacement, path.read_text())
         assert count > 0, f"{name} lacks {pattern}"
@@ -62,9 +63,11 @@ def prepare(folder, programs):
 
 def main():
     programs = take_programs()
+    if len(sys.argv) < 2 or (release := sys.argv.pop(1)) not in DIFFERENCES:
+        sys.exit(f"The second argument must be a release: {' or '.join(DIFFERENCES)}.")
     del os.environ["PYTHONPATH"]  # the release has its own harness
     with tempfile.TemporaryDirectory(prefix="tidemark-release-") as folder:
-        prepare(pathlib.Path(folder), programs)
+        prepare(pathlib.Path(folder), programs, release)
         return subprocess.call(
             ["ctest", "--preset", "dev", "-L", "^cluster$", "-LE", "nightly", "-E", EXCLUDED,
              "--parallel", str(2 * os.cpu_count()), *sys.argv[1:]], cwd=folder)
