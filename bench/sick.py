@@ -28,12 +28,13 @@ Figures = dict[tuple[str, str], float]  # by name and unit
 
 RATE = 100  # requests a second, of each load
 UPDATE_RATE = 20  # updates of one row take turns
-TRANSFER_RATE = 20
+TRANSFER_RATE = 10  # of each of 16 writers, which share one interpreter
 WRITERS_PER_PROTOCOL = 4
 TIMEOUT_SECONDS = 5
 WARM_SECONDS = 0.5
 GRACE_SECONDS = 4  # the time that a cluster has to react
 SLOW_SYNC_SECONDS = 1.5
+HEALTHY_MEDIAN_MS_MAX = 250
 
 EXITS = ("exits", "nodes")
 CHANGES = ("changes of leader", "terms")
@@ -93,8 +94,10 @@ class Trial(contextlib.ExitStack):
         for load in self.loads:
             load.await_requests()  # so that the fault meets none of the healthy time
             if errors := load.errors():
-                raise Failure(f"{self.system.name} failed without a fault, perhaps because the "
-                              f"machine is busy: {errors[0]}")
+                raise Failure(f"{self.system.name} failed without a fault: {errors[0]}")
+            if (median := percentile(load.latencies_ms(begin, end), 50)) > HEALTHY_MEDIAN_MS_MAX:
+                raise Failure(f"{self.system.name} takes {median:.0f} ms without a fault; run the "
+                              "benchmark on an idle machine")
         return begin, end
 
     def pass_sick_time(self, fault: Fault, loads: Sequence[OpenLoad]) -> tuple[float, float]:
@@ -180,14 +183,14 @@ def shared_row(t: Trial) -> Figures:
 def transfers(t: Trial) -> Figures:
     system = t.system
     writers = {protocol: [t.load(system.writer(t, i % system.count, protocol), TRANSFER_RATE,
-                                 in_flight_max=16) for i in range(WRITERS_PER_PROTOCOL)]
+                                 in_flight_max=8) for i in range(WRITERS_PER_PROTOCOL)]
                for protocol in system.protocols}
     healthy = t.pass_healthy_time()
     begin, failed_count = time.monotonic(), 0
     for _ in range(t.lengths.transfer_count):
         leader = system.await_leader()
         failed_count += not system.transfer(leader, (leader + 1) % system.count)
-        await_outcomes(t.loads, 5 * len(t.loads))
+        await_outcomes(t.loads, 3 * len(t.loads))
     during = (begin, time.monotonic())
     figures = t.finish(t.loads) | {LOST: t.count_lost(), FAILED_TRANSFERS: failed_count}
     for protocol, loads in writers.items():
