@@ -9,7 +9,7 @@ import signal
 import sys
 import time
 
-from harness import FULL, ROOT, RUN, SKIPPED, s3_server
+from harness import FULL, ROOT, RUN, SKIPPED, jobs, s3_server
 
 sys.path.insert(1, str(ROOT / "cluster-tests/sql-comparison"))
 try:
@@ -21,7 +21,6 @@ except ModuleNotFoundError as missing:
     sys.exit(SKIPPED)
 import frozen.history  # noqa: E402
 import history  # noqa: E402
-import jobs  # noqa: E402
 import keeping  # noqa: E402
 import metric_writes  # noqa: E402
 import mistakes  # noqa: E402

@@ -4,32 +4,25 @@
 import dataclasses
 import random
 
-from harness import web
+from harness import ended_series
 from history import NODES
 from steps import Setting
 
-SETTINGS = {"retire_min_count": "0", "retire_interval": "10ms", "retire_after": "1ms",
-            "per_file": "8"}
 RETIRING_SHARE = 0.15  # of the steps, after which the series retire
-CHECKPOINTS_MAX = 8
 
 
 @dataclasses.dataclass
 class Retire:
-    """Makes checkpoints until no series is active. Empty series and merges can prevent that."""
     node: int
     keeps_answers = True
 
     def play(self, run):
         with run.connect(self.node) as connection:
-            for name, value in () if run.servers.retires else SETTINGS.items():
-                run.succeed(connection, f"SET CLUSTER SETTING ts.series.{name} = '{value}'")
+            for name, value in () if run.servers.retires else ended_series.SETTINGS.items():
+                run.succeed(connection, f"SET CLUSTER SETTING {name} = '{value}'")
             run.servers.retires = True
-            for _ in range(CHECKPOINTS_MAX):
-                run.succeed(connection, "CHECKPOINT")
-                metrics = web.metrics(run.cluster.https[self.node])
-                if metrics["tidemark_series_active"] == 0:
-                    break
+            metrics = ended_series.retire(lambda: run.succeed(connection, "CHECKPOINT"),
+                                          run.cluster.https[self.node])
         run.outcomes["retirements of all series"] += (
             metrics["tidemark_series_active"] == 0 < metrics["tidemark_series_ended"])
         run.outcomes["retirements after wakes"] += metrics["tidemark_series_woken_total"] > 0

@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Shortens a failing history by leaving out steps: first long stretches, then single ones."""
-
-import time
+"""Shortens a failing history."""
 
 import psycopg
+from harness.shrinking import shorten
 from runner import Difference, Run
 
 
@@ -26,16 +25,7 @@ def try_steps(servers, seed, steps, end_check):
 
 def shrink(servers, seed, steps, difference, end_check, seconds):
     """Returns the shortest steps that it found, and their Difference."""
-    deadline = time.monotonic() + seconds
-    size = len(steps)
-    while size > 1:
-        size = (size + 1) // 2
-        end = len(steps)
-        while end > 0 and time.monotonic() < deadline:
-            start = max(end - size, 0)
-            shorter = steps[:start] + steps[end:]
-            found = try_steps(servers, seed, shorter, end_check)
-            if found and found.kind == difference.kind:
-                steps, difference = shorter, found
-            end = start
-    return steps, difference
+    def fails(shorter):
+        found = try_steps(servers, seed, shorter, end_check)
+        return found if found and found.kind == difference.kind else None
+    return shorten(steps, difference, fails, seconds)
