@@ -187,6 +187,9 @@ cluster_python_test(sql-model-threads sql-model/model.py SERIAL SKIP_CODE LABELS
 tidemark_threaded(cluster.sql-model-threads tidemarkd tidemark)
 cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIMEOUT 3600)
 
+# All features together
+cluster_python_test(features features/features.py BUSY LONG SKIP_CODE ARGS --seeds 20 --jobs 2)
+
 # Security
 cluster_c_test(cluster-tests.input security/input.c BUSY)
 cluster_python_test(erasure security/erasure.py LONG)

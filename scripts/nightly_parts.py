@@ -7,7 +7,7 @@ import os
 from nightly_steps import CORES, CTEST_PASSED, Command, Part, Sample, Seeds
 
 SIM_SEEDS = int(os.environ.get("TIDEMARK_SIM_SEEDS") or 0)
-SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3420)
+SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3300)
 FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 8)
 FUZZ_TARGETS_MAX = 120
 TIMEOUT_FACTOR = 60  # the time limits in the build files are those of a short run
@@ -82,6 +82,14 @@ def model(minutes: float, minimum: int, preset: str, options: str) -> Command:
                    r"^(\d+) seeds passed", margin_seconds=15 + 15 * minutes)
 
 
+def features(minutes: float, minimum: int, options: str) -> Command:
+    """Its seeds mostly wait for timers, so several clusters share a core."""
+    return Command(minutes, minimum, "seeds of all features",
+                   f"{RUN} cluster-tests/features/features.py build/dev/bin "
+                   f"--first {{seed}} --jobs {3 * CORES} --seconds {{seconds}} {options}",
+                   r"^(\d+) seeds passed", margin_seconds=20)
+
+
 def compare(minutes: float, preset: str, counts: dict[tuple[str, str], int]) -> Seeds:
     """The keys are a class and a mode. A seed has 100 statements."""
     batch_size = 12
@@ -103,7 +111,7 @@ SIMULATOR_BUILD = build("dev", "simulator")
 
 PARTS = [
     Part("check-start", "clang-tidy on as many files as fit; its results are cached", TIDY_BUILD, [
-        Command(45, 1000, "sources", "scripts/check --all --tidy-seconds {seconds}", TIDIED,
+        Command(41, 1000, "sources", "scripts/check --all --tidy-seconds {seconds}", TIDIED,
                 margin_seconds=300, excused=r"not read within \d+ s\): 1 findings")]),
     Part("check", "all checks, with clang-tidy on every file", TIDY_BUILD, [
         Command(46, 2500, "sources", "scripts/check --all", TIDIED)]),
@@ -111,7 +119,7 @@ PARTS = [
          build_with_releases("dev"), [
              tests(3, 1, ctest("dev", "-R cluster.memory_budget", FULL)),
              Sample(3, 100, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
-             Sample(13, 3, "sampled tests", ctest(
+             Sample(9, 3, "sampled tests", ctest(
                  "dev", f"-L 'cluster|slow' -LE nightly -E '{DETACHED}|{SEEDED}'", FULL), 4),
              compare(3, "dev", {("Random", ""): 204, ("Scans", ""): 204, ("Joins", ""): 1008,
                                 **{(name, ""): 504 for name in JOINS[1:]}}),
@@ -143,13 +151,17 @@ PARTS = [
                  **{(name, mode): 204 for name in ("Random", "Scans") for mode in MODES},
                  **{(name, "parallel"): 504 for name in JOINS}})]),
     Part("cold", "the model test with old parts in a bucket", build("dev", PROGRAMS), [
-        model(5, 6, "dev", "--tier")]),
+        model(4, 6, "dev", "--tier")]),
     Part("ended", "the model test and the simulator with series that all retire",
          build("dev", f"simulator {PROGRAMS}"), [
-             model(2.5, 6, "dev", "--ended --seeds 200"),
-             model(2.5, 2, "dev", "--ended --tier --mistakes --seeds 200"),
+             model(2, 6, "dev", "--ended --seeds 200"),
+             model(2, 2, "dev", "--ended --tier --mistakes --seeds 200"),
              simulate(2, 120, {"--ended": 2000, "--ended --rollups": 1500,
                                "--ended --tier": 1500})]),
+    Part("features", "all features together; also paired, and with a node of the last release",
+         [*build("dev", PROGRAMS), f"scripts/build-commit {RELEASES[-1]}", "sync"], [
+             features(10, 500, "--seeds 600 --all-pairs"),
+             features(1, 6, "--seeds 100 --paired"), features(1, 12, "--seeds 200 --mixed")]),
     Part("soak", "three years of most features, with kills; no resource may grow",
          build("dev", PROGRAMS), [
              Command(SOAK_SECONDS / 60 + 3, int(5 * SOAK_SECONDS), "operations",
@@ -170,7 +182,7 @@ PARTS = [
         tests(4, 6, ctest("dev", "-R '^cluster.(life|cluster-tests.(failover|kill|pause|restart"
                                  "|disk))$'", "TIDEMARK_WITH_TLS=1"))]),
     Part("asan", "the address and undefined-behaviour sanitizers", build_with_releases("asan"), [
-        quick_tier(16, "asan"), other_tests(5, 4, "asan"), simulate(1, 5, {"": 600}, "asan")]),
+        quick_tier(16, "asan"), other_tests(4, 4, "asan"), simulate(1, 5, {"": 600}, "asan")]),
     Part("sanitized", "the model test and the splice test with sanitizers",
          build("asan", PROGRAMS), [
              model(3, 2, "asan", ""),
@@ -179,7 +191,7 @@ PARTS = [
                      "--statements 1000000 --seconds {seconds}", r"^(\d+) statements in",
                      margin_seconds=40)]),
     Part("tsan", "data races", build_with_releases("tsan"), [
-        tests(4, 60, ctest("tsan", "-L threaded")), other_tests(4, 2, "tsan")]),
+        tests(4, 60, ctest("tsan", "-L threaded")), other_tests(3, 2, "tsan")]),
     Part("release", "the programs that are shipped", build_with_releases("release"), [
         quick_tier(5, "release"), other_tests(3, 4, "release")]),
     Part("packages", "the .deb and cmake --install, in containers of Debian 12 and 13", [], [

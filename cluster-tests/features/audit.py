@@ -1,0 +1,185 @@
+# SPDX-License-Identifier: Apache-2.0
+"""After each change, another node must show the model's rows, history and views.
+
+A step makes its ideal change in the model, which reaches every summary. Where a frozen bucket has
+not followed, the step must have warned. The model then takes that bucket's state, as it does after
+a known fault. So later answers are still judged exactly.
+"""
+
+import collections
+
+from model import NEVER, floor, grouped
+
+NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
+
+
+def audit(run, everything=False):
+    summaries = {record["relname"]: record for record in run.ask(
+        "SELECT relname, frozen_until FROM pg_stat_materialized_views", 1).records()}
+    check_relations(run, summaries)
+    for name, table in run.db.tables.items():
+        old_name, old = run.before.find(table.lineage)
+        if everything or table != old or name != old_name or name in run.sources or (
+                name == getattr(run.step, "table", None)):
+            TableAudit(run, name, table, old).check(summaries)
+
+
+def check_relations(run, summaries):
+    found = {row[0] for row in run.ask("SHOW TABLES", 1).rows} | set(summaries)
+    wanted = set(run.db.tables)
+    for name, table in run.db.tables.items():
+        levels = table.history.levels if table.history else ()
+        wanted.update(table.views, (f"{name}@{level}" for level in levels))
+    if found != wanted:
+        run.fail("other relations", f"surplus {found - wanted}, missing {wanted - found}",
+                 *["surplus views"] * bool(wanted < found and found - wanted <= set(summaries)),
+                 *(fact for _, facts in run.sources.values() for fact in facts))
+
+
+def totals(rows, lineages):
+    """What the audit reads of a bucket: its count, and the count and sum of each column."""
+    columns = {c: [row.values[c] for row in rows if c in row.values] for c in lineages}
+    return {"rows": len(rows), **{c: (len(v), sum(v)) for c, v in columns.items()}}
+
+
+def blanked(rows, seen):
+    """Without the columns of which the bucket has no values."""
+    return [row._replace(values={c: v for c, v in row.values.items() if seen.get(c) != (0, 0)})
+            for row in rows]
+
+
+def explain(seen, lineages, states):
+    """Returns the name and the rows of the first state that has these totals, or else has them
+    without some columns."""
+    for name, rows in [*states, *((name, blanked(rows, seen)) for name, rows in states[::-1])]:
+        if totals(rows, lineages) == seen:
+            return name, rows
+    return "unexplained", []
+
+
+class TableAudit:
+    def __init__(self, run, name, table, old):
+        self.run, self.name, self.table, self.old = run, name, table, old
+        self.sources, source_facts = run.sources.get(name, ((), ()))
+        self.facts = [table.kind_name, *source_facts]
+
+    def ask(self, text):
+        return self.run.ask(text, 1)
+
+    def check(self, summaries):
+        table = self.table
+        self.check_rows()
+        for name, summary in table.named_summaries(self.name).items():
+            until = summaries[name]["frozen_until"]
+            summary.frozen_until = NEVER if until is None else until
+        if table.history:
+            self.compare("history", table.history, self.read_history(),
+                         [t and t.history for t in (self.old, *self.sources)])
+        for name, view in table.views.items():
+            self.compare("view", view, self.read_view(name, view),
+                         [t and t.views.get(name) for t in (self.old, *self.sources)])
+        if table.has_sites:
+            self.check_sites()
+
+    def check_rows(self):
+        table = self.table
+        reply = self.ask(f"SELECT * FROM {self.name}")
+        if set(reply.names) - {"time", "job", "site", "instance", *table.kind.constants} != set(
+                table.columns):
+            self.run.fail("other columns", f"{self.name} has {reply.names}, and the model"
+                          f" {list(table.columns)}", *self.facts)
+        found = collections.Counter(tuple(record[name] for name in ("job", "time", *table.columns))
+                                    for record in reply.records())
+        wanted = collections.Counter(
+            (*row.key, *(row.values.get(c.lineage) for c in table.columns.values()))
+            for row in table.rows)
+        if found != wanted:
+            surplus, missing = list(found - wanted), list(wanted - found)
+            self.run.fail("other rows", f"{self.name} (job, time, {', '.join(table.columns)}) has"
+                          f" {len(surplus)} too many, such as {surplus[:2]}, and lacks"
+                          f" {len(missing)}, such as {missing[:2]}", *self.facts,
+                          "surplus rows" if not missing else
+                          "missing rows" if not surplus else "wrong rows")
+
+    def check_sites(self):
+        table = self.table
+        for job, site, _ in self.ask(f"SELECT job, site, count(*) FROM {self.name}"
+                                     " WHERE time > '-infinity' GROUP BY 1, 2").rows:
+            # An empty series keeps its tags until a checkpoint removes it.
+            if site != table.sites.get(job) and (not self.old or job in self.old.jobs()):
+                has_rows = any(row.job == job for row in table.rows)
+                self.run.report("another tag", f"{job} of {self.name} has the site {site}",
+                                "series with rows" if has_rows else "series with only history")
+            table.sites[job] = site
+
+    # --- summaries: each reader returns the lineages that it has read, and totals by bucket ---
+
+    def read_history(self):
+        """Leaves out the columns for which a query warns. reads.py judges those warnings."""
+        table, history = self.table, self.table.history
+
+        def read(names):
+            values = "".join(f", count({name}), sum({name})" for name in names)
+            return self.ask(
+                f"SELECT {'job' if table.kind.has_tags else 'NULL'},"
+                f" time_bucket('{history.width} seconds', time), count(*){values}"
+                f" FROM {self.name} GROUP BY {'1, 2' if table.kind.has_tags else '2'}")
+        names = list(table.columns)
+        if (reply := read(names)).warnings:
+            names = [name for name in names if not read([name]).warnings]
+            if (reply := read(names)).warnings:
+                return None
+        return self.parse(reply, [table.columns[name].lineage for name in names])
+
+    def read_view(self, name, view):
+        reply = self.ask(f"SELECT job, time, n, counted, total FROM {name}")
+        return None if reply.warnings and self.table.expired() else self.parse(reply, [view.column])
+
+    @staticmethod
+    def parse(reply, lineages):
+        return lineages, {
+            (job, start): {"rows": count, **{c: (values[2 * i], values[2 * i + 1] or 0)
+                                             for i, c in enumerate(lineages)}}
+            for job, start, count, *values in reply.rows}
+
+    def compare(self, noun, summary, read, earlier):
+        """'earlier' has the summary before the step, and then those of the sources of RESTORE."""
+        if read is None:
+            return
+        lineages, found = read
+        by_job = noun == "view" or self.table.kind.has_tags
+
+        def buckets(holder):
+            return holder and grouped(holder.rows, lambda row: (
+                row.job if by_job else None, floor(row.time, summary.width)))
+        wanted, stored, old, *sources = map(buckets, [summary, self.table, *earlier])
+        candidates = [("unchanged", old), *(("as in the source", source) for source in sources),
+                      ("only stored rows", stored), ("empty", {})]
+        for key in sorted({*wanted, *found}):
+            ideal, seen = wanted.get(key, []), found.get(key, totals([], lineages))
+            if totals(ideal, lineages) == seen:
+                continue
+            state, rows = explain(seen, lineages, [
+                *((state, rows.get(key, [])) for state, rows in candidates if rows is not None),
+                ("complete", ideal)])
+            # A bucket may begin to count the late rows that it lacked.
+            if rows != stored.get(key) or not {row.id for row in ideal} < {row.id for row in rows}:
+                was_frozen = earlier[0] and key[1] < earlier[0].frozen_until
+                self.judge(noun, key[1] < summary.frozen_until, state, [
+                    "old bucket" if key in (old or ()) else "new bucket",
+                    "frozen before" if was_frozen else "not frozen before",
+                    *["a blank column"] * (totals(blanked(ideal, seen), lineages) == seen)],
+                    f"the {noun} of {self.name} has {seen} at {key}, and the model"
+                    f" {totals(ideal, lineages)}")
+            wanted[key] = rows
+        summary.rows = [row for rows in wanted.values() for row in rows]
+
+    def judge(self, noun, is_frozen, state, facts, detail):
+        run = self.run
+        # A warning gives one of the table's summaries as an example.
+        if (noun, state) in run.step.excusable and (is_frozen or state != "unchanged") and run.told(
+                [self.name, *self.table.views], NOT_FOLLOWED):
+            return
+        report = run.fail if state == "unexplained" else run.report
+        report(f"a wrong bucket of {noun}", detail, *self.facts, state, *facts,
+               "frozen" if is_frozen else "not frozen")

@@ -1,0 +1,138 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The faults that Tidemark is known to have. Remove an entry together with its fault.
+
+An entry excuses a finding of its kind that has all of its facts, and no other finding. A failure
+prints both. Give the fewest findings an excuse: name the step, and the state that the fault leaves.
+'features.py --prove' shows that the test finds each fault when its entry is off.
+"""
+
+import typing
+
+
+class Fault(typing.NamedTuple):
+    name: str
+    case: str  # in the reports on release 0.5.0, or NEW
+    description: str
+    kind: str | tuple
+    facts: set
+
+    def excuses(self, finding):
+        kinds = [self.kind] if isinstance(self.kind, str) else self.kind
+        return finding.kind in kinds and self.facts <= finding.facts
+
+
+NEW = "new"
+HISTORY, VIEW = "a wrong bucket of history", "a wrong bucket of view"
+WRONG_TABLE = ("other rows", "other columns", "other relations")
+
+FAULTS = [
+    # --- history: changes ---
+    Fault("late-series", "storage 9", "History hides the late rows of a series without buckets.",
+          HISTORY, {"Write", "frozen", "unchanged", "new bucket"}),
+    Fault("late-rows", "wrong 4", "History lacks a late row of a frozen bucket, and seems whole.",
+          HISTORY, {"Write", "frozen", "unchanged", "old bucket"}),
+    Fault("update-values", "storage 8, wrong 5", "UPDATE of a column passes history by in silence.",
+          HISTORY, {"Update", "of values", "frozen", "unchanged"}),
+    Fault("update-series", "storage 8, wrong 5", "History stays under the old primary tag.",
+          HISTORY, {"Update", "of job", "frozen", "unchanged"}),
+    Fault("update-view", "storage 8", "UPDATE passes the frozen buckets of a view by in silence.",
+          VIEW, {"Update", "frozen", "unchanged"}),
+    Fault("update-tag", "storage 8", "A series that has only history keeps its old tag.",
+          "another tag", {"Update", "of site", "series with only history"}),
+    Fault("delete-by-value", "wrong 5", "DELETE by a value warns only if a stored row matches.",
+          HISTORY, {"Delete", "by value", "no stored row", "frozen", "unchanged"}),
+    Fault("delete-by-value-view", "wrong 5", "The same for the frozen buckets of a view.",
+          VIEW, {"Delete", "by value", "no stored row", "frozen", "unchanged"}),
+    Fault("delete-with-or", "structure 3", "DELETE with OR leaves history in silence.",
+          HISTORY, {"Delete", "by OR", "frozen", "unchanged"}),
+    Fault("delete-with-or-view", "structure 3", "The same for the frozen buckets of a view.",
+          VIEW, {"Delete", "by OR", "frozen", "unchanged"}),
+    Fault("delete-race", "storage 2", "DELETE by a tag removes a series that has left it.",
+          "other rows", {"Race", "by site", "of site", "missing rows"}),
+    Fault("foreign-view", "structure 2, first-week 10", "A warning names an unrelated view.",
+          "a needless warning", {"says: follows this change", "names an unrelated view"}),
+    # --- history: definitions ---
+    Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
+          HISTORY, {"Convert", "USING", "frozen", "a blank column"}),
+    Fault("numeric-cast", "tools 1", "A cast to or from numeric erases the column's history.",
+          HISTORY, {"Convert", "cast", "with numeric", "frozen", "a blank column"}),
+    Fault("numeric-warning", "tools 1", "Its warning says that this is no cast between numbers.",
+          "a needless warning", {"Convert", "cast", "with numeric", "says: begins again with"}),
+    Fault("except-ends", "wrong 4", "When an EXCEPT ends, the blank history seems whole.",
+          HISTORY, {"Keep", "frozen", "a blank column"}),
+    Fault("late-view", "wrong 6", "A view that is created after an expiry is short in silence.",
+          VIEW, {"CreateView", "only stored rows"}),
+    # --- history: queries ---
+    Fault("numeric-sums", "tools 2, wrong 1", "KEEP stores no sum of a numeric, and is silent.",
+          "history does not answer", {"of numeric"}),
+    Fault("mixed-devices", "wrong 1", "KEEP mixes the devices of a hypertable, and is silent.",
+          "history does not answer", {"tagless hypertable", "by job"}),
+    Fault("distinct", "wrong 7", "SELECT DISTINCT of a tag reads no history.",
+          "history does not answer", {"distinct"}),
+    Fault("scaled", "tools 6", "sum(v * 2) reads no history.",
+          "history does not answer", {"scaled"}),
+    Fault("selector", "wrong 2", "InfluxQL's first() and last() beside a tag mix up the series.",
+          "a wrong answer", {"beside a tag", "first or last", "reaches history"}),
+    Fault("cut-bucket", "wrong 8", "A query that cuts a stored bucket seems exact.",
+          "a wrong answer", {"cuts a bucket", "each bucket counts at its start"}),
+    Fault("cut-bucket-promql", "wrong 8", "The same in PromQL.",
+          "a wrong answer", {"cuts a bucket", "via PromQL"}),
+    Fault("subquery", "wrong 8", "A subquery of PromQL sees two samples of a bucket in silence.",
+          "a wrong answer", {"subquery", "reaches history"}),
+    Fault("late-samples", "storage 9", "PromQL counts either a frozen bucket or its late samples.",
+          "a wrong answer", {"via PromQL", "history lacks stored rows"}),
+    Fault("short-rule", "wrong 3", "A rule does not say that its result is short.",
+          "a wrong answer", {"RunRule", "reaches history", "only stored rows"}),
+    # --- undo ---
+    Fault("no-dry-run", NEW, "RESTORE has no DRY RUN.", "no dry run", set()),
+    Fault("differing", "storage 7, first-week 2", "Rows with other values count as present.",
+          "differing rows are not reported", set()),
+    Fault("doubled", "storage 6", "An updated row of a table without a key is doubled in silence.",
+          "doubled rows are not reported", set()),
+    Fault("later-loss", "storage 7, first-week 2", "A later loss has no checkpoint, and stays.",
+          "a later loss is not reported", set()),
+    Fault("many-drops", "storage 7", "RESTORE DATABASE names no table of the earlier drops.",
+          "a dropped table is not reported", set()),
+    Fault("empty-source", "storage 7", "The KEEP of a new, empty table is preferred to the DROP.",
+          "an empty table is preferred to a dropped one", set()),
+    Fault("except-checkpoint", "storage 3", "EXCEPT removes history, and keeps no checkpoint.",
+          "no checkpoint", {"after Keep"}),
+    Fault("update-checkpoint", "storage 7", "An UPDATE of most of a small table keeps none.",
+          "no checkpoint", {"after Update"}),
+    Fault("delete-checkpoint", "storage 7", "A DELETE by a value of most of a table keeps none.",
+          "no checkpoint", {"after Delete", "after by value"}),
+    Fault("delete-checkpoint-plain", "storage 7", "The same for a table without tags.",
+          "no checkpoint", {"after Delete", "without tags"}),
+    Fault("old-unit", "storage 5", "Restored rows miss a conversion with USING.",
+          "other rows", {"Restore", "converted values"}),
+    Fault("other-column", "storage 5", "After a rewrite, RESTORE loses track of renamed columns.",
+          WRONG_TABLE, {"Restore", "renamed column", "other storage"}),
+    Fault("measures", "storage 3", "RESTORE does not fill the measures that a live bucket lacks.",
+          HISTORY, {"Restore", "frozen", "a blank column"}),
+    Fault("live-history", "storage 1", "RESTORE freezes live buckets, and discards their rows.",
+          HISTORY, {"Restore", "not frozen before", "frozen", "as in the source"}),
+    Fault("live-view", "storage 1", "The same for a view.",
+          VIEW, {"Restore", "not frozen before", "frozen", "as in the source"}),
+    Fault("half-bucket", "storage 1", "Of two frozen buckets, the larger replaces the other.",
+          HISTORY, {"Restore", "frozen before", "as in the source"}),
+    Fault("restored-rows", "storage 9", "History does not count rows that RESTORE adds to it.",
+          HISTORY, {"Restore", "frozen before", "unchanged"}),
+    Fault("refusal-adds-column", NEW, "A refused RESTORE has already added a dropped column.",
+          "other columns", {"Restore", "refused", "since DropColumn"}),
+    Fault("rewrite-quota", NEW, "max_series refuses a rewrite, although the manual says not.",
+          "a needless refusal", {"rewrite", "quota max_series"}),
+    Fault("other-table", "storage 4", "After a swap of names, RESTORE reads the other table.",
+          (*WRONG_TABLE, HISTORY, VIEW), {"Restore", "swapped table"}),
+    Fault("mixed-tables", "storage 4", "RESTORE DATABASE puts two old tables into one.",
+          (*WRONG_TABLE, "no refusal"), {"Restore", "two tables for a name"}),
+    Fault("restored-twice", NEW, "A table that was restored and renamed comes back a second time.",
+          WRONG_TABLE, {"Restore", "renamed table", "since Drop"}),
+    Fault("backup-by-name", "storage 4", "RESTORE from a backup misses a renamed table.",
+          WRONG_TABLE, {"Restore", "renamed table", "from a backup"}),
+    Fault("view-by-name", NEW, "A restored view reads the table that has the old name now.",
+          VIEW, {"Restore", "renamed table", "unexplained"}),
+    Fault("refusal-adds-view", NEW, "RESTORE DATABASE refuses a table, but creates its views.",
+          "other relations", {"Restore", "refused", "surplus views"}),
+    Fault("keyless-refusal", NEW, "A table without a key needs AS after one loss and new rows.",
+          "a needless refusal", {"Restore", "keyless ordinary"}),
+]

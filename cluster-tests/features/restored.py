@@ -1,0 +1,133 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What a table should hold after RESTORE: all that it had, and all that only its source has."""
+
+import collections
+import dataclasses
+
+from model import NEVER, Column, History, Table, new_id
+
+
+@dataclasses.dataclass
+class Outcome:
+    table: Table
+    source: Table  # with the columns of 'table'
+    added: list = dataclasses.field(default_factory=list)  # the stored rows that come back
+    differing: int = 0  # live rows that have the key of an old row, and other values
+    doubtful: int = 0  # added rows of a table without a key that may be old versions of live ones
+    new_columns: list = dataclasses.field(default_factory=list)
+
+
+def exact_copy(source):
+    """As with AS."""
+    table = dataclasses.replace(source.copy(), lineage=new_id(), views={})
+    return Outcome(table, table.copy(), table.rows)
+
+
+def created(source, taken_views):
+    table = source.copy()
+    table.views = {name: view for name, view in table.views.items() if name not in taken_views}
+    return Outcome(table, table.copy(), table.rows)
+
+
+def match_columns(source, table):
+    """Returns the live column of each old lineage, and adds the missing ones to the table."""
+    old_lineages = {column.lineage for column in source.columns.values()}
+    matches, new_names = {}, []
+    for name, old in source.columns.items():
+        live_name = table.name_of(old.lineage)
+        if not live_name and name in table.columns:
+            if table.columns[name].lineage in old_lineages:
+                return None, []  # its name belongs to another old column
+            live_name = name
+        if not live_name:
+            table.columns[live_name := name] = old
+            new_names.append(name)
+        matches[old.lineage] = table.columns[live_name]
+    return matches, new_names
+
+
+def translated(source, matches):
+    """A conversion with USING applies to the old values of the same lineage."""
+    factors = {c.lineage: matches[c.lineage].scale / c.scale
+               if matches[c.lineage].lineage == c.lineage else 1 for c in source.columns.values()}
+    source = source.copy()
+    source.change(lambda rows: [row._replace(values={
+        matches[c].lineage: round(value * factors[c]) for c, value in row.values.items()})
+        for row in rows])
+    source.columns = {name: Column(*matches[c.lineage]) for name, c in source.columns.items()}
+    for view in source.views.values():
+        view.column = matches[view.column].lineage
+    return source
+
+
+def add_rows(outcome):
+    table, source = outcome.table, outcome.source
+    shared = [c.lineage for name, c in source.columns.items() if name not in outcome.new_columns]
+
+    def content(row):
+        return row.key, *map(row.values.get, shared)
+    if table.kind.duplicates != "add":
+        live = {row.key: row for row in table.rows}
+        outcome.added = [row for row in source.rows if row.key not in live]
+        outcome.differing = sum(content(row) != content(live[row.key])
+                                for row in source.rows if row.key in live)
+    else:
+        # A row whose column was dropped and restored lacks a value, and is still the same.
+        old = {(row.id, row.key): row for row in source.rows}
+        unmatched = collections.Counter(
+            content(same if (same := old.get((row.id, row.key))) and all(
+                row.values.get(c) in (None, same.values.get(c)) for c in shared) else row)
+            for row in table.rows)
+        for row in source.rows:
+            if unmatched[content(row)] > 0:
+                unmatched[content(row)] -= 1
+            else:
+                outcome.added.append(row)
+        keys = {key for key, *_ in +unmatched}
+        outcome.doubtful = sum(row.key in keys for row in outcome.added)
+    table.rows = table.rows + outcome.added
+
+
+def add_to_summary(outcome, live_rows, summary, old_summary):
+    """A row that the summary counts already is not counted twice. If it has expired, it gets the
+    values that it lacks."""
+    def identity(row):
+        return (row.id, row.job) if outcome.table.kind.duplicates == "add" else row.key
+    stored = set(map(identity, live_rows))
+    old_stored = set(map(identity, outcome.source.rows))
+    old = {identity(row): row for row in (old_summary.rows if old_summary else ())}
+    rows = [row._replace(values=old[identity(row)].values | row.values)
+            if identity(row) in old and identity(row) not in stored else row
+            for row in summary.rows]
+    counted = set(map(identity, rows))
+    frozen_until = max(summary.frozen_until, old_summary.frozen_until) if old_summary else NEVER
+    added = [row for row in outcome.added if identity(row) not in counted - stored
+             and (identity(row) in old or row.time >= frozen_until)]  # else it was a late row
+    summary.rows = rows + added + [row for key, row in old.items()
+                                   if key not in counted and key not in old_stored]
+
+
+def merged(source, live, taken_views):
+    """Returns None if the live table cannot take the old rows."""
+    table = live.copy()
+    matches, new_columns = match_columns(source, table)
+    if matches is None:
+        return None
+    outcome = Outcome(table, source := translated(source, matches), new_columns=new_columns)
+    if source.history:
+        table.history = table.history or History(live.rows, source.history.width,
+                                                 levels=source.history.levels)
+        table.history.announced |= {matches[c].lineage if c in matches else c
+                                    for c in source.history.announced}
+    for name, view in source.views.items():
+        if name not in table.views and name not in taken_views:
+            table.views[name] = dataclasses.replace(view, rows=live.rows)
+    add_rows(outcome)
+    if table.history:
+        add_to_summary(outcome, live.rows, table.history, source.history)
+    for name, view in table.views.items():
+        old = source.views.get(name)
+        add_to_summary(outcome, live.rows, view, old if old and old.column == view.column else None)
+    table.sites = source.sites | {job: site for job, site in live.sites.items()
+                                  if job in live.jobs() or job not in source.jobs()}
+    return outcome

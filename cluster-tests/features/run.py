@@ -1,0 +1,162 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Plays steps in a database, and collects what the judges find."""
+
+import collections
+import dataclasses
+import re
+
+import audit
+from clients import NAMELESS, Client
+from model import Database
+
+QUOTAS = ["max_tables", "max_columns", "max_series"]
+VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
+                      r"|(?<=older than )\d\w*")
+
+
+class Finding(Exception):
+    """Tidemark has broken a rule. 'kind' names the rule, and 'facts' the circumstances."""
+
+    def __init__(self, kind, facts, detail):
+        super().__init__(f"{kind}: {detail}\n  facts: {sorted(facts)}")
+        self.kind, self.facts = kind, facts
+
+
+class Astray(Exception):
+    """The model cannot follow, as after some known faults. The script then ends."""
+
+
+@dataclasses.dataclass
+class Entry:
+    """A change in the journal. A checkpoint that follows 'index' has the state 'before'."""
+    index: int
+    step: object
+    before: Database
+    after: Database
+
+
+def index_of(reply):
+    """The log index of a reply with one LSN."""
+    high, low = reply.rows[0][0].split("/")
+    return int(high, 16) << 32 | int(low, 16)
+
+
+class Run:
+    """One database. 'script' is the Script that it belongs to."""
+
+    def __init__(self, script, name):
+        self.script, self.name, self.cluster = script, name, script.servers.cluster
+        self.db, self.before = Database(), Database()
+        self.journal = []
+        self.saved = {}  # by label: the clause of RESTORE, and the position in the journal
+        self.features = collections.defaultdict(set)  # by the lineage of a table
+        self.clients = [Client(self.cluster, node, name, script.sent)
+                        for node in range(self.cluster.count)]
+        self.step = None
+        self.warnings, self.unexplained, self.facts = [], [], set()
+        self.sources = {}  # what RESTORE has read, for the audit
+
+    def close(self):
+        for client in self.clients:
+            client.close()
+
+    def play(self, step):
+        self.step, self.before, self.sources = step, self.db.copy(), {}
+        self.warnings, self.unexplained, self.facts = [], [], step.facts()
+        if step.changes:
+            # The leader makes only ten such checkpoints in a row by itself.
+            index = index_of(self.ask("SELECT pg_current_wal_lsn()::text"))
+            self.ask("CHECKPOINT")
+        step.play(self)
+        if step.changes:
+            audit.audit(self)
+            self.journal.append(Entry(index, step, self.before, self.db.copy()))
+        for warning in self.unexplained:
+            self.report("a needless warning", warning, *self.facts_of(warning))
+
+    # --- requests ---
+
+    @property
+    def client(self):
+        return self.clients[self.step.node % len(self.clients)]
+
+    def ask(self, text, node_offset=0):
+        """A statement that serves the test. It must succeed, and its warnings are not judged."""
+        count = len(self.script.sent)
+        reply = self.clients[(self.step.node + node_offset) % len(self.clients)].sql(text)
+        del self.script.sent[count:]
+        if reply.error:
+            self.fail("an error", f"{reply.error}, in: {text}", reply.error[:5])
+        return reply
+
+    def take(self, reply, may_fail=False):
+        """Takes the reply to a request of the step. Each of its warnings needs an explanation."""
+        self.warnings += reply.warnings
+        self.unexplained += reply.warnings
+        self.script.sent += [f"  WARNING: {text}" for text in reply.warnings]
+        self.script.sent += [f"  ERROR: {reply.error}"] * bool(reply.error)
+        self.script.transcript.append((self.step, sorted(map(repr, reply.rows)), sorted(
+            {VOLATILE.sub("_", text) for text in [reply.error, *reply.warnings]})))
+        if reply.error and not may_fail:
+            self.fail("an error", reply.error, reply.error.split(":")[0])
+        return reply
+
+    def send(self, request, adds=(), may_fail=False):
+        """Takes the reply of request(). A quota may refuse what the step 'adds'. The test then
+        raises that quota, and repeats the request."""
+        warnings = []
+        for _ in range(len(QUOTAS) + 1):
+            reply = request()
+            message = " ".join([reply.error, *reply.warnings])
+            if not (found := re.search(r"quota exceeded.*?(max_\w+)", message)):
+                break
+            if found[1] not in adds or not self.usage()[found[1]]:
+                self.report("a needless refusal", message, f"quota {found[1]}")
+            self.ask(f"ALTER DATABASE {self.name} SET {found[1]} = 10000")
+            self.facts.add("repeated at a quota")
+            warnings += [text for text in reply.warnings if "quota exceeded" not in text]
+        reply.warnings = list(dict.fromkeys(warnings + reply.warnings))
+        return self.take(reply, may_fail)
+
+    def sql(self, text, adds=(), may_fail=False):
+        return self.send(lambda: self.client.sql(text), adds, may_fail)
+
+    def usage(self):
+        return next(record for record in self.ask("SHOW QUOTAS").records()
+                    if record["database_name"] == self.name)
+
+    # --- warnings ---
+
+    def told(self, names=None, words=""):
+        """Whether a warning of the step has the words and one of the names. The caller has found
+        the reason for such a warning, so it counts as explained."""
+        def fits(text):
+            return re.search(words, text) and (names is None or text.startswith(NAMELESS) or any(
+                re.search(f'"{name}(@\\w+)?"', text) for name in names))
+        self.unexplained = [text for text in self.unexplained if not fits(text)]
+        return any(map(fits, self.warnings))
+
+    def facts_of(self, warning):
+        """A known fault may ask for any three words in a row, as in 'says: may still count'."""
+        words = re.findall(r"\w+", warning)
+        table = self.before.tables.get(getattr(self.step, "table", None))
+        own = {name for name, view in table.views.items()
+               if view.has_offset or "start_offset" not in warning} if table else set()
+        is_foreign = set(re.findall(r'view "(\w+)"', warning)) - own
+        return [f"says: {' '.join(three)}" for three in zip(words, words[1:], words[2:])] + [
+            "names an unrelated view"] * bool(is_foreign)
+
+    # --- findings ---
+
+    def report(self, kind, detail, *facts):
+        """Raises a Finding, unless it is a known fault."""
+        self.script.judge(Finding(kind, self.facts | set(facts), detail))
+
+    def fail(self, kind, detail, *facts):
+        """The same for a state that the model cannot follow."""
+        self.report(kind, detail, *facts)
+        raise Astray(kind)
+
+    def note(self, table, *features):
+        """For the table of pairs."""
+        self.features[table.lineage].update(features, [table.kind_name])

@@ -1,0 +1,326 @@
+# SPDX-License-Identifier: Apache-2.0
+"""RESTORE and its rule: after a success, everything that the source has is back, or the result says
+what is not. Where it could store wrong rows, it changes nothing and names the safe statement."""
+
+import os
+import re
+
+import restored
+from changes import Delete, DropChunks, Expire, Truncate, Write
+from definitions import Drop, begin_history
+from run import QUOTAS, Astray, index_of
+from step import Step, step
+
+REFUSALS = ("55000", "42804", "42P07")
+NO_CHECKPOINT, NO_RELATION = "42704", "42P01"
+SINGLE_MISTAKES = (Drop, Truncate, Delete, DropChunks, Expire)  # which never need AS
+
+
+@step
+class Save(Step):
+    """Makes a restore point or a backup."""
+    label: str
+    is_backup: bool = False
+
+    weight = 1.5
+
+    @classmethod
+    def draw(cls, dice, db):
+        dice.saved.append(f"s{dice.number()}")
+        return cls(dice.saved[-1], dice.chance(0.4))
+
+    def fits(self, db):
+        return any(table.rows for table in db.tables.values())
+
+    def play(self, run):
+        if self.is_backup:
+            place = os.path.join(run.script.servers.backups, f"{run.name}-{self.label}")
+            run.cluster.run("backup", place)
+            clause = f" FROM BACKUP '{place}'"
+        else:
+            first = index_of(run.ask("SELECT pg_current_wal_lsn()::text"))
+            run.ask("CHECKPOINT")
+            last = index_of(run.ask(f"SELECT pg_create_restore_point('{self.label}')::text"))
+            clause = " FROM CHECKPOINT " + str(run.cluster.wait("the restore point", lambda: max(
+                (row[0] for row in run.ask("SHOW CHECKPOINTS").rows if first < row[0] <= last),
+                default=None)))
+        run.saved[self.label] = clause, len(run.journal)
+        run.script.sent.append(f"-- it is read{clause}")
+
+
+def contents(table):
+    """All rows that the table has or counts."""
+    return [row for holder in (table, *table.summaries()) for row in holder.rows] if table else []
+
+
+def has_lost(before, after):
+    if not after:
+        return bool(contents(before))
+    holders = [(before, after), (before.history, after.history)]
+    if before.history and after.history and before.expired() and (
+            after.history.excepted - before.history.excepted):
+        return True
+    return any(old and {(row.id, row.job, *row.values.items()) for row in old.rows}
+               - {(row.id, row.job, *row.values.items()) for row in (new.rows if new else ())}
+               for old, new in holders if old is before or before.expired())
+
+
+def changes_of(entries, name, lineages):
+    """Yields each entry that has changed a table of that name or lineage, and that table before
+    and after it."""
+    for entry in entries:
+        for old_name, before in entry.before.tables.items():
+            new_name, after = entry.after.find(before.lineage)
+            if (old_name == name or before.lineage in lineages) and (
+                    before != after or old_name != new_name):
+                yield entry, before, after
+
+
+@step
+class Restore(Step):
+    """Without a table, it restores the database. Without a label, Tidemark chooses the source."""
+    table: str | None = None
+    label: str | None = None
+    new: str | None = None  # the name after AS
+
+    weight = 6
+    excusable = (("view", "unchanged"),)
+
+    @classmethod
+    def draw(cls, dice, db):
+        label = dice.choice(dice.saved[-3:]) if dice.saved and dice.chance(0.4) else None
+        if dice.chance(0.2):
+            return cls(None, label)
+        return cls(dice.table(), label, dice.maybe(0.15, f"copy{dice.number()}"))
+
+    def fits(self, db):
+        return self.new not in db.tables
+
+    def facts(self):
+        return {"Restore", "of a table" if self.table else "of the database",
+                "with FROM" if self.label else "without FROM", *["with AS"] * bool(self.new)}
+
+    def play(self, run):
+        if self.label and self.label not in run.saved:
+            return
+        clause, position = run.saved.get(self.label, ("", None))
+        text = (f"RESTORE TABLE {self.table}" if self.table else f"RESTORE DATABASE {run.name}"
+                ) + f" AS {self.new}" * bool(self.new) + clause
+        run.facts |= {"from a backup"} if "BACKUP" in clause else set()
+        prediction = run.client.sql(f"{text} DRY RUN")
+        reply = run.sql(text, QUOTAS, may_fail=True)
+        if prediction.error.startswith("42601"):
+            run.script.sent.remove(f"{text} DRY RUN")
+            run.report("no dry run", prediction.error)
+        elif "repeated at a quota" not in run.facts and any(
+                getattr(prediction, part) != getattr(reply, part)
+                for part in ("rows", "warnings", "error")):
+            run.report("a wrong dry run", f"{prediction} before {reply}")
+        if found := re.search(r"from checkpoint (\d+)", " ".join(reply.notices)):
+            position = position if self.label else max(
+                i for i, entry in enumerate(run.journal) if entry.index < int(found[1]))
+        if position is None:
+            self.judge_lack_of_source(run, reply)
+        else:
+            Judge(run, self, reply, position).judge()
+        if not reply.error:
+            again = run.client.sql(text)
+            if any(record["restored"] or record["created"] for record in again.records()) and (
+                    re.findall(r"from checkpoint \d+", " ".join(again.notices))
+                    == re.findall(r"from checkpoint \d+", " ".join(reply.notices))):
+                run.fail("a second run restores more", again.rows)
+
+    def judge_lack_of_source(self, run, reply):
+        if not reply.error.startswith(NO_CHECKPOINT):
+            run.fail("an error", reply.error or "RESTORE names no source", reply.error[:5])
+        for name in [self.table] if self.table else {
+                name for entry in run.journal for name in entry.before.tables}:
+            lineages = [run.db.tables[name].lineage] if name in run.db.tables else []
+            for entry, before, after in changes_of(run.journal, name, lineages):
+                if has_lost(before, after) and entry.step.needs_checkpoint(before, after):
+                    run.report("no checkpoint", f"for {entry.step}",
+                               "with tags" if before.kind.has_tags else "without tags",
+                               *(f"after {fact}" for fact in entry.step.facts()))
+
+    def needs_checkpoint(self, before, after):
+        return False
+
+
+class Judge:
+    """For one RESTORE, whose source is the state before the journal's entry at 'position'."""
+
+    def __init__(self, run, statement, reply, position):
+        self.run, self.statement, self.reply, self.position = run, statement, reply, position
+        self.source, self.live = run.journal[position].before, run.before
+
+    def pairs(self):
+        """The name and the source of each table that should be restored."""
+        name, new = self.statement.table, self.statement.new
+        if not name:
+            return [(self.live.find(table.lineage)[0] or old_name, table)
+                    for old_name, table in self.source.tables.items()]
+        live = self.live.tables.get(name)
+        same, named = live and self.source.find(live.lineage)[1], self.source.tables.get(name)
+        table = (named or same) if new else (same or named)
+        return [(new or name, table)] if table else []
+
+    def judge(self):
+        run, error, pairs = self.run, self.reply.error, self.pairs()
+        names = [name for name, _ in pairs]
+        if not pairs and error.startswith(NO_RELATION):
+            return
+        for name, source in pairs:
+            live = self.live.tables.get(name)
+            facts = self.facts_of(name, source, live) | (
+                {"two tables for a name"} if names.count(name) > 1 else set())
+            run.facts |= facts if self.statement.table else set()
+            if error and (self.statement.table or run.told([name], "cannot restore")):
+                self.judge_refusal(name, source, facts)
+                run.told(source.views, "cannot restore")
+            elif names.count(name) > 1 and not (live and live.lineage == source.lineage):
+                run.fail("no refusal", f"{name} is the name of another old table", *facts)
+            else:
+                self.restore(name, source, live, facts)
+        if error and not error.startswith(REFUSALS) and not pairs:
+            run.fail("an error", error, error[:5])
+        if not self.statement.table:
+            self.judge_database()
+
+    def facts_of(self, name, source, live):
+        """How the live table differs from its source."""
+        facts = {f"since {fact}" for entry, *_ in self.changes_since(name, source)
+                 for fact in entry.step.facts()}
+        if (named := self.source.tables.get(self.statement.table or name)) is not source:
+            facts.add("swapped table" if named else "renamed table")
+        if live and live.lineage != source.lineage:
+            facts |= {"created again"} | ({"another kind"} if live.kind != source.kind else set())
+        if facts & {"created again", "since rewrite", "since Drop"}:
+            facts.add("other storage")
+        if live and any(live.name_of(c.lineage) not in (None, old_name)
+                        for old_name, c in source.columns.items()):
+            facts.add("renamed column")
+        if live and any(c.lineage == old.lineage and c.scale != old.scale
+                        for c in live.columns.values() for old in source.columns.values()):
+            facts.add("converted values")
+        return facts | {"without a key" if source.kind.duplicates == "add" else "with a key"}
+
+    def changes_since(self, name, source, skipped=0):
+        live = self.live.tables.get(name)
+        return list(changes_of(self.run.journal[self.position + skipped:], name,
+                               [source.lineage, live and live.lineage]))
+
+    def judge_refusal(self, name, source, facts):
+        """The audit checks that nothing has changed."""
+        error = self.reply.error
+        self.run.sources[name] = [], facts | {"refused"}
+        changes = self.changes_since(name, source)
+        others = [entry.step for entry, before, after in changes
+                  if not isinstance(entry.step, Write) or has_lost(before, after)]
+        if not error.startswith(REFUSALS) or not re.search(r"\bAS\b", error):
+            self.run.report("an error", error, error[:5], *facts)
+        elif self.statement.new or (len(others) == 1 and isinstance(others[0], SINGLE_MISTAKES)
+                                    and "created again" not in facts):
+            self.run.report("a needless refusal", error, source.kind_name, *facts)
+
+    def restore(self, name, source, live, facts):
+        run = self.run
+        taken = {view for view in source.views if run.db.owner_of(view) not in (None, name)}
+        if self.statement.new:
+            outcome = restored.exact_copy(source)
+        elif live:
+            outcome = restored.merged(source, live, taken)
+        else:
+            outcome = restored.created(source, taken)
+            if run.db.find(source.lineage)[0]:  # it also lives under another name
+                outcome.table.lineage = restored.new_id()
+        if not outcome:
+            run.fail("no refusal", f"the columns of {name} are ambiguous", *facts)
+        table = run.db.tables[name] = outcome.table
+        if run.db.levels and not live and table.kind.is_by_time and not (
+                table.history or table.has_own_keep):
+            begin_history(run, table, run.db.levels)
+        run.sources[name] = [outcome.source, *self.later_sources(name, source, table)], facts
+        if live and live.has_sites != source.has_sites:
+            raise Astray("the model has no table with the fields of two kinds")
+        run.note(table, "RESTORE")
+        self.judge_counts(name, outcome, facts)
+        self.explain_warnings(name, outcome, taken)
+        if not self.statement.label and not self.statement.new:
+            self.judge_choice(name, source, table, facts)
+
+    def later_sources(self, name, source, table):
+        """After a shorter retention, RESTORE also reads the later checkpoints."""
+        changes = self.changes_since(name, source)
+        old_ids = {row.id for row in source.rows}
+        if any(isinstance(entry.step, Expire) and {row.id for row in before.rows} - old_ids
+               for entry, before, _ in changes):
+            raise Astray("the model does not know which later rows come back")
+        outcomes = (restored.merged(before, table, ()) for _, before, _ in changes)
+        return [outcome.source for outcome in outcomes if outcome]
+
+    def judge_counts(self, name, outcome, facts):
+        run = self.run
+        counts = [record["restored"] for record in self.reply.records()
+                  if record["relation"] == name]
+        if counts != [len(outcome.added)] and not self.reply.error and (
+                "repeated at a quota" not in run.facts):
+            run.fail("other rows", f"{counts} rows of {name} are restored, and the model has"
+                     f" {len(outcome.added)}", *facts,
+                     "surplus rows" if sum(counts) > len(outcome.added) else "missing rows")
+        if outcome.differing and not run.told([name], rf"\b{outcome.differing}\b.*\bAS\b"):
+            run.report("differing rows are not reported", f"{outcome.differing} of {name}", *facts)
+        if outcome.doubtful and not run.told([name], rf"\b{outcome.doubtful}\b"):
+            run.report("doubled rows are not reported", f"{outcome.doubtful} of {name}", *facts)
+
+    def explain_warnings(self, name, outcome, taken):
+        run, table = self.run, outcome.table
+        if outcome.source.history:
+            run.told([name], "keeps its longer one")
+        if outcome.new_columns:
+            run.told([name], "back, with nulls")
+        if table.kind_name == "metrics":
+            run.told(table.views, "PromQL cannot read")
+        if sum(t.kind.duplicates == "fail" for t in run.db.tables.values()) > 1 and run.told(
+                words="cannot restore constraint .* already exists"):
+            raise Astray("the model has no table that lacks the key of its kind")
+        run.told(taken, "cannot restore|another query")
+        run.told([view for view, old in outcome.source.views.items() if view in table.views and (
+            table.views[view].column != old.column or "renamed column" in run.sources[name][1])],
+            "another query|cannot take the old buckets")
+        for summary_name, summary in table.named_summaries(name).items():
+            if any(row.time < summary.frozen_until for row in outcome.added):
+                run.told([summary_name], "not counted in")
+            if outcome.added and getattr(summary, "has_offset", False):
+                run.told([summary_name], "start_offset")
+
+    def judge_choice(self, name, source, table, facts):
+        """Without FROM, the user means the last loss."""
+        present = {row.id for row in contents(table)}
+
+        def is_lasting(entry, before, after):
+            kept = present | {row.id for row in contents(after)}
+            return not isinstance(entry.step, Write) and any(
+                row.id not in kept for row in contents(before))
+        later = [change for change in self.changes_since(name, source, 1) if is_lasting(*change)]
+        if later and not self.run.told([name], "later"):
+            self.run.report("a later loss is not reported", f"{later[-1][0].step}", *facts)
+        earlier = list(changes_of(self.run.journal[:self.position], name, []))
+        if self.statement.table and not contents(source) and any(
+                after is None and is_lasting(entry, before, after)
+                for entry, before, after in earlier[-1:]):
+            self.run.report("an empty table is preferred to a dropped one", name, *facts)
+
+    def judge_database(self):
+        run = self.run
+        run.db.rules = self.source.rules | run.db.rules
+        if self.source.levels != run.db.levels:
+            run.told([run.name], "keeps its present one|get their history back")
+        if self.source.levels and not run.db.levels:
+            run.db.levels = self.source.levels
+        for entry in reversed(run.journal[:self.position + 1] if not self.statement.label else []):
+            if not isinstance(entry.step, Drop):
+                break
+            name = entry.step.table
+            if name not in run.db.tables and contents(entry.before.tables[name]) and not run.told(
+                    [name]):
+                run.report("a dropped table is not reported", name)
