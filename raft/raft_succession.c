@@ -50,7 +50,9 @@ static bool is_voter(const struct replica *r)
 /* Whether a candidate needs the votes of all voters but the lost leader. */
 static bool needs_all_survivors(const struct replica *r)
 {
-    return configuration_voters(raft_history_last(&r->history)) <= 4;
+    const struct configuration *c = raft_history_last(&r->history);
+    CHECK(c->count <= LIMIT_NODES_MAX);
+    return configuration_voters(c) <= 4;
 }
 
 static void plan(struct replica *r, enum raft_turn turn, uint64_t wait_ms)
@@ -135,6 +137,7 @@ enum err_code raft_succession_leader_gone(struct replica *r, uint64_t id, struct
     uint64_t step_ms = turn_ms(r) < DEAD_TURN_MS_MAX ? turn_ms(r) : DEAD_TURN_MS_MAX;
     struct raft_succession *s = &r->succession;
     unsigned place = place_of(r, r->options.id);
+    CHECK(s->denied_ms <= r->now_ms);
     /* A voter that learned of the death first has used its turn in vain. Among five voters it may
      * still win without us. */
     if (s->denied_id != 0 && r->now_ms - s->denied_ms <= step_ms &&
