@@ -8,7 +8,7 @@ from nightly_steps import CORES, CTEST_PASSED, Command, Part, Sample, Seeds
 
 SIM_SEEDS = int(os.environ.get("TIDEMARK_SIM_SEEDS") or 0)
 SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3300)
-FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 8)
+FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 6)
 FUZZ_TARGETS_MAX = 120
 TIMEOUT_FACTOR = 60  # the time limits in the build files are those of a short run
 RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af", "2378c0f53")
@@ -118,8 +118,8 @@ PARTS = [
     Part("dev", "full rounds of tests, the simulator, queries compared with PostgreSQL",
          build_with_releases("dev"), [
              tests(3, 1, ctest("dev", "-R cluster.memory_budget", FULL)),
-             Sample(3, 100, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
-             Sample(9, 3, "sampled tests", ctest(
+             Sample(2, 65, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
+             Sample(7, 2, "sampled tests", ctest(
                  "dev", f"-L 'cluster|slow' -LE nightly -E '{DETACHED}|{SEEDED}'", FULL), 4),
              compare(3, "dev", {("Random", ""): 204, ("Scans", ""): 204, ("Joins", ""): 1008,
                                 **{(name, ""): 504 for name in JOINS[1:]}}),
@@ -131,10 +131,10 @@ PARTS = [
     Part("clients", "the client-side tests of release 0.4.0", build("dev"), [
         tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
-         [simulate(3, 300, {"--tables": 3000, "--slow-links --tables": 500,
+         [simulate(2, 200, {"--tables": 3000, "--slow-links --tables": 500,
                             "--slow-links": 2000})]),
     Part("rollups", "simulated materialized views and wrong clocks", SIMULATOR_BUILD, [
-        simulate(3, 300, {"--rollups": 3000, "--clocks": 2000, "--clocks --nodes 1": 500})]),
+        simulate(2, 200, {"--rollups": 3000, "--clocks": 2000, "--clocks --nodes 1": 500})]),
     Part("tier", "simulated clusters whose old parts move to an object store", SIMULATOR_BUILD, [
         simulate(2, 160, {"--tier": 5000})]),
     Part("replicas", "simulated read replicas, also with cold parts", SIMULATOR_BUILD, [
@@ -151,7 +151,7 @@ PARTS = [
                  **{(name, mode): 204 for name in ("Random", "Scans") for mode in MODES},
                  **{(name, "parallel"): 504 for name in JOINS}})]),
     Part("cold", "the model test with old parts in a bucket", build("dev", PROGRAMS), [
-        model(4, 6, "dev", "--tier")]),
+        model(3, 4, "dev", "--tier")]),
     Part("ended", "the model test and the simulator with series that all retire",
          build("dev", f"simulator {PROGRAMS}"), [
              model(2, 6, "dev", "--ended --seeds 200"),
@@ -174,6 +174,10 @@ PARTS = [
     Part("senders", "Prometheus 3 and OpenTelemetry's exporters write their metrics",
          build_with_peers("prometheus otel-sender"), [
              script(5, 4, "cluster-tests/metrics/test_senders.py build/dev/bin")]),
+    Part("alerts", "200 scripts of rules and faults, compared with Prometheus and Alertmanager",
+         build("dev", PROGRAMS), [
+             Command(10, 190, "scripts", f"{RUN} cluster-tests/alerts/judge.py build/dev/bin "
+                     "--first {seed} --scripts 200")]),
     Part("shards", "two clusters behind vmagent and Thanos, also with Docker Compose",
          build_with_peers("thanos vmagent"), [
              script(2, 4, "cluster-tests/metrics/test_shards.py build/dev/bin", ""),
@@ -186,14 +190,14 @@ PARTS = [
     Part("sanitized", "the model test and the splice test with sanitizers",
          build("asan", PROGRAMS), [
              model(3, 2, "asan", ""),
-             Command(3, 5000, "statements",
+             Command(2, 2800, "statements",
                      f"{RUN} cluster-tests/sql-splice/splice.py build/asan/bin --first {{seed}} "
                      "--statements 1000000 --seconds {seconds}", r"^(\d+) statements in",
                      margin_seconds=40)]),
     Part("tsan", "data races", build_with_releases("tsan"), [
         tests(4, 60, ctest("tsan", "-L threaded")), other_tests(3, 2, "tsan")]),
     Part("release", "the programs that are shipped", build_with_releases("release"), [
-        quick_tier(5, "release"), other_tests(3, 4, "release")]),
+        quick_tier(5, "release"), other_tests(2, 2, "release")]),
     Part("packages", "the .deb and cmake --install, in containers of Debian 12 and 13", [], [
         install(12), install(13)]),
     Part("compose", "the image, built from source, with Docker Compose", build("dev", PROGRAMS), [

@@ -24,7 +24,8 @@ from judge_script import FLAPPING, INTERVAL, LEAD, Key, Script, Sender, Span
 from metrics.prometheus import Prometheus
 
 SPEED = 12  # with it, Tidemark repeats alerts every 5 s, and waits for senders for up to 10 s
-OUTAGE = 8  # seconds; Tidemark then waits at least as long
+OUTAGE = 8  # seconds
+WAIT = OUTAGE - 2  # Tidemark waits at least this long; a node needs time to notice an outage
 RUNS_MIN = 10  # with fewer runs of a script to compare, the machine was too busy for a verdict
 API = "/prometheus/defaultdb/api/v1"
 
@@ -210,13 +211,11 @@ class Game:
     # --- rounds ---
 
     def change(self, flaps: bool = True) -> float:
-        """Returns when the change takes effect."""
+        """Flaps series, and stops or resumes senders. Returns when the series change."""
         at = time.time() + 1
         with self.lock:
-            for script in self.scripts:
-                script.resume()
-                if flaps:
-                    script.flap()
+            for script in self.scripts if flaps else ():
+                script.flap()
         self.send(lambda script: script.gauges(at))
         return at
 
@@ -241,20 +240,11 @@ class Game:
             == len(self.scripts) for side in (0, 1)), self.patience)
         self.load()
 
-    def flap(self) -> None:
-        self.change()
-
     def reload(self) -> None:
         self.change(flaps=False)
         for script in self.scripts:
             script.edit()
         self.load()
-
-    def stop_senders(self) -> None:
-        self.change()
-        with self.lock:
-            for script in self.scripts:
-                script.is_sending = script.random.random() < 0.3
 
     def stop_leader(self) -> None:
         leader = self.nodes.await_leader()
@@ -316,10 +306,9 @@ class Game:
         print(f"{act.__name__}: {time.time() - begin:.0f} s", flush=True)
 
     def play(self) -> None:
-        acts = [self.reload, self.stop_senders, self.stop_leader, self.stop_cluster,
-                self.restart_alertmanagers]
+        acts = [self.reload, self.stop_leader, self.stop_cluster, self.restart_alertmanagers]
         self.random.shuffle(acts)
-        for act in (self.start, *acts, self.flap):
+        for act in (self.start, *acts):
             self.play_round(act)
 
     # --- the verdict ---
@@ -335,7 +324,7 @@ class Game:
         """Samples that are late only through the outage are no excuse: Tidemark waits for them."""
         begin, end = self.outage
         ours = [span for span in self.senders[1].late
-                if not begin <= span[0] <= end <= span[1] <= end + OUTAGE]
+                if not begin <= span[0] <= end <= span[1] <= end + WAIT]
         if ours == self.senders[1].late:
             print("the sender was too slow after the outage, so the wait for it is not judged")
         return verdict.Timeline(self.rounds, self.senders[0].late + ours + self.reloads)

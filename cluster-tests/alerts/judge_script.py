@@ -66,6 +66,10 @@ class Script:
             is_hot = self.heat[host] > self.threshold
             self.heat[host] = 10 if is_hot else self.random.choice((70, 90, 90))
         self.has_primary ^= self.random.random() < 0.7
+        if self.random.random() < 0.25:
+            self.is_sending = False
+        else:
+            self.resume()
 
     def edit(self) -> None:
         self.version += 1

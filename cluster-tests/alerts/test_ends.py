@@ -4,8 +4,13 @@
     test_ends.py PROGRAMS [unittest arguments]
 """
 
+import json
+import pathlib
 import re
+import shutil
 import signal
+import subprocess
+import tempfile
 import time
 import unittest
 
@@ -127,6 +132,30 @@ class Results(AlertCase):
             self.wait(query, lambda: [a for a in self.chat.alerts(f"a{i}")
                                       if "hot" in a["labels"].values()])
             self.shown("SHOW RULES", name=f"a{i}", state="ok")
+
+    @unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
+    def test_the_rule_of_a_chart_sees_past_a_row_in_the_future(self):
+        self.start()
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        shutil.copytree(ROOT / "node/console", folder, dirs_exist_ok=True)
+        pathlib.Path(folder, "package.json").write_text('{"type": "module"}')
+        now = int(time.time())
+        for i, (kind, unit, times) in enumerate((
+                *((kind, None, ("now() - interval '1 day'", "now() + interval '1 year'"))
+                  for kind in ("timestamptz", "timestamp", "date")),
+                ("int8", 1000, (now - 60, now + 10**7)),
+                ("int8", 1e-6, ((now - 60) * 10**9, (now + 10**7) * 10**9)))):
+            self.sql(f"CREATE TABLE u{i} (ts {kind}, v float8); "
+                     f"INSERT INTO u{i} VALUES ({times[0]}, 150), ({times[1]}, 20)")
+            view = {"show": "chart", "value": "v", "tags": [], "filters": [], "table": {
+                "database": "defaultdb", "name": f"u{i}", "unit": unit,
+                "time": {"name": "ts", "type": kind}}}
+            query = subprocess.check_output(
+                ["node", "--input-type=module", "-e", "import { alertOf } from './table_query.js';"
+                 f"console.log(alertOf({json.dumps(view)}).queryOf('> 100'))"],
+                cwd=folder, text=True)
+            self.sql(f"CREATE ALERT a{i} AS {query}")
+            self.assertIn("1 row matches", self.notices, query)
 
     def test_a_stale_marker_replaces_no_sample_of_another_rule(self):
         self.start()
