@@ -96,6 +96,18 @@ class PagedKeys(unittest.TestCase):
         self.node.psql("DELETE FROM t WHERE k > 600; VACUUM t")
         self.node.wait("the new index", lambda: self.disk_size() == 600 * ENTRY_SIZE)
 
+    def test_after_a_start_every_node_builds_the_unique_indexes_that_fit_its_memory(self):
+        nodes = self.enterContext(SqlCluster(PROGRAMS, 3))
+        nodes.psql("CREATE TABLE t (k bigint PRIMARY KEY, u bigint UNIQUE);"
+                   "INSERT INTO t SELECT n, n FROM generate_series(1, 1000) n; CHECKPOINT")
+        node = nodes.followers()[0]
+        nodes.wait("the checkpoint", lambda: nodes.log_lines(node, 0, " node checkpoint "))
+        nodes.stop(node, signal.SIGTERM)
+        nodes.start(node)
+        nodes.wait("a healthy cluster", nodes.healthy)
+        nodes.wait("both indexes", lambda: web.metrics(nodes.https[node])[
+            "tidemark_index_memory_bytes"] >= 2 * 1000 * ENTRY_SIZE)
+
 
 if __name__ == "__main__":
     unittest.main()

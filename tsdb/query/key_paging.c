@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the unique keys whose indexes must be paged, and builds those indexes ahead of their use. */
+/* Builds the indexes of unique keys ahead of their use: those that must be paged, or those that fit
+ * into memory. */
 #include "tsdb/query/key_paging.h"
 
 #include "tsdb/query/key_indexing.h"
@@ -21,7 +22,7 @@ static bool must_page(struct key_cache *c, uint64_t row_count)
     return key_cache_space(c)->is_forced || key_cache_index_size(row_count) > key_cache_limit(c);
 }
 
-bool key_paging_is_needed(struct tsdb *db)
+static uint64_t count_all_rows(struct tsdb *db)
 {
     struct version *v = versions_pin(&db->versions);
     uint64_t row_count = 0;
@@ -29,10 +30,20 @@ bool key_paging_is_needed(struct tsdb *db)
         row_count += part_info(v->parts->items[VGROUP_ORDINARY][i])->row_count;
     }
     version_unpin(v);
-    return must_page(db->key_cache, row_count);
+    return row_count;
 }
 
-static bool is_large(const struct tsdb_view *v, const struct table *t)
+bool key_paging_is_needed(struct tsdb *db)
+{
+    return must_page(db->key_cache, count_all_rows(db));
+}
+
+bool key_paging_may_warm(struct tsdb *db)
+{
+    return count_all_rows(db) > 0;
+}
+
+static uint64_t count_rows(const struct tsdb_view *v, const struct table *t)
 {
     const struct part_set *parts = v->version->parts;
     uint64_t row_count = 0;
@@ -41,7 +52,14 @@ static bool is_large(const struct tsdb_view *v, const struct table *t)
             extents_find(part_extents(parts->items[VGROUP_ORDINARY][i]), t->id);
         row_count += x != NULL ? x->row_count : 0;
     }
-    return must_page(v->key_cache, row_count);
+    return row_count;
+}
+
+/* A quarter of the cache stays free, so that no build evicts or pages an index. */
+static bool fits_cache(struct key_cache *c, uint64_t row_count)
+{
+    return row_count > 0 && !must_page(c, row_count) &&
+           key_cache_size(c) + key_cache_index_size(row_count) <= key_cache_limit(c) / 4 * 3;
 }
 
 static enum err_code prepare_key(const struct tsdb_view *v, const struct table *t,
@@ -62,16 +80,29 @@ static enum err_code prepare_key(const struct tsdb_view *v, const struct table *
     return code;
 }
 
-enum err_code key_paging_prepare(const struct tsdb_view *v, struct scan_stop stop, struct err *e)
+static enum err_code prepare_keys(const struct tsdb_view *v,
+                                  bool (*is_wanted)(struct key_cache *, uint64_t),
+                                  struct scan_stop stop, struct err *e)
 {
     const struct catalog *catalog = v->version->catalog;
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < catalog_table_count(catalog) && code == ERR_OK; i++) {
         const struct table *t = catalog_table(catalog, i);
-        size_t count = table_has_row_ids(t) && is_large(v, t) ? t->declared.constraint_count : 0;
-        for (size_t k = 0; k < count && code == ERR_OK; k++) {
+        size_t count = table_has_row_ids(t) ? t->declared.constraint_count : 0;
+        uint64_t row_count = count > 0 ? count_rows(v, t) : 0;
+        for (size_t k = 0; k < count && code == ERR_OK && is_wanted(v->key_cache, row_count); k++) {
             code = prepare_key(v, t, &t->declared.constraints[k], stop, e);
         }
     }
     return code;
+}
+
+enum err_code key_paging_prepare(const struct tsdb_view *v, struct scan_stop stop, struct err *e)
+{
+    return prepare_keys(v, must_page, stop, e);
+}
+
+enum err_code key_paging_warm(const struct tsdb_view *v, struct scan_stop stop, struct err *e)
+{
+    return prepare_keys(v, fits_cache, stop, e);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node needs to manage the paged indexes of its state. Any thread. */
+/* What a node needs to build the indexes of its state ahead, and to manage the paged ones.
+ * Any thread. */
 #ifndef TIDEMARK_TSDB_QUERY_KEY_PAGING_H
 #define TIDEMARK_TSDB_QUERY_KEY_PAGING_H
 
@@ -16,5 +17,10 @@ bool key_paging_is_needed(struct tsdb *db);
  * The errors are those of key_indexes_init(). */
 MUST_CHECK enum err_code key_paging_prepare(const struct tsdb_view *v, struct scan_stop stop,
                                             struct err *e);
+/* A quick test whether key_paging_warm() may have anything to build. */
+bool key_paging_may_warm(struct tsdb *db);
+/* Builds the indexes of the other unique keys, as far as they fit into the free part of the cache. */
+MUST_CHECK enum err_code key_paging_warm(const struct tsdb_view *v, struct scan_stop stop,
+                                         struct err *e);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Schedules the jobs that build paged indexes in the background, and that free their disk space. */
+/* Schedules the jobs that build indexes in the background, and that free their disk space. */
 #include "node/member/checkpoint/member_keys.h"
 
 #include "node/member/member_internal.h"
@@ -11,6 +11,7 @@ struct keys_job {
     struct job job;
     struct member *member;
     struct tsdb_view *view; /* may be NULL */
+    bool warms; /* it builds the indexes that fit the cache, instead of the paged ones */
     enum err_code code;
 };
 
@@ -25,6 +26,7 @@ void member_keys_loaded(struct member *m)
         space->reserve = member_disk_space_reserve(m);
     }
     m->keys.prepared_index = 0;
+    m->keys.is_warm = false;
 }
 
 void member_keys_stop(struct member *m)
@@ -36,6 +38,9 @@ static void end_job(struct keys_job *j)
 {
     if (j->view != NULL) {
         tsdb_view_unpin(j->view);
+    }
+    if (j->warms && j->member->keys.stops) {
+        j->member->keys.is_warm = false;
     }
     j->member->keys.job_is_out = false;
     member_view_closed(j->member);
@@ -65,7 +70,8 @@ static void work_prepare(struct job *job)
 {
     struct keys_job *j = (struct keys_job *)job;
     struct err e;
-    j->code = key_paging_prepare(j->view, (struct scan_stop){is_stopped, &j->member->keys}, &e);
+    const struct scan_stop stop = {is_stopped, &j->member->keys};
+    j->code = j->warms ? key_paging_warm(j->view, stop, &e) : key_paging_prepare(j->view, stop, &e);
 }
 
 static void work_pin(struct job *job)
@@ -101,6 +107,16 @@ static bool may_prepare(const struct member *m)
            !m->divergence.long_read && !member_views_are_large(m);
 }
 
+static void warm(struct member *m)
+{
+    m->keys.is_warm = true;
+    if (key_paging_may_warm(m->db)) {
+        struct job *job = new_job(m);
+        ((struct keys_job *)job)->warms = true;
+        member_submit(m, job, LANE_APPLY, work_pin, done_pin);
+    }
+}
+
 void member_keys_tick(struct member *m)
 {
     struct member_keys *s = &m->keys;
@@ -115,6 +131,9 @@ void member_keys_tick(struct member *m)
     struct key_space *space = key_paging_space(m->db);
     space->reserve = member_disk_space_reserve(m);
     s->has_paged = s->has_paged || space->size > 0;
+    if (!s->job_is_out && !s->is_warm && may_prepare(m)) {
+        warm(m);
+    }
     if (s->job_is_out) {
         return;
     }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Looks after the paged indexes of ordinary tables (tsdb/query/key_paging.h).
  *
+ * After a start, every node builds the unique indexes that fit its cache.
+ *
  * After a start and after each checkpoint, the pool builds the large indexes that writes will need.
  * A follower does so only once its own clients have used a paged index. When the disk is nearly
  * full, the files give way to the log. */
@@ -17,6 +19,7 @@ struct member_keys {
     bool job_is_out;
     atomic_bool stops; /* ends that job early */
     bool has_paged;
+    bool is_warm; /* the indexes that fit the cache have been built since the state was opened */
     uint64_t prepared_index; /* the checkpoint whose parts were last prepared */
     uint64_t poll_ms;
 };
