@@ -133,7 +133,8 @@ static void come_back(const struct away_case *a)
     cluster_kill(c, away);
     struct node_status s = {0};
     /* At last, when a majority is known to hold the one before, a checkpoint cuts the log. */
-    for (unsigned i = 0; i < CHECKPOINTS_MAX && strstr(s.raft.retained_by, a->retained_by) == NULL;
+    for (unsigned i = 0;
+         i < 2 || (i < CHECKPOINTS_MAX && strstr(s.raft.retained_by, a->retained_by) == NULL);
          i++) {
         uint64_t index = 0;
         load_run(l, i < 2 ? MANY_ACKS : 10);
@@ -143,6 +144,7 @@ static void come_back(const struct away_case *a)
         s = cluster_wait_status(c, leader);
     }
     EXPECT_CONTAINS(s.raft.retained_by, a->retained_by);
+    EXPECT(strstr(s.raft.retained_by, "the last 1024 entries") == NULL); /* they take too much */
     cluster_start(c, away, NULL);
     (void)cluster_wait_healthy(c);
     EXPECT(cluster_said(c, away, "node installed") == a->gets_checkpoint);
@@ -154,7 +156,7 @@ static void come_back(const struct away_case *a)
 TEST(restart, a_node_that_was_away_too_long_gets_a_checkpoint)
 {
     static const struct away_case cases[] = {
-        {"0", "0", "the last 1024 entries, for slow replicas", true},
+        {"0", "0", "", true},
         {"0", "16MiB", "slow replica n", false},
         {"0", "384KiB", ", limited by max_slot_wal_keep_size", true},
         {"1000", "0", "wal_keep_segments, 1000", false},

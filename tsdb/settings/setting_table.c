@@ -147,7 +147,7 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "MB",
      .scope = "cluster",
      .description = "The most Raft log that is retained for slow or absent replicas, in complete "
-                    "segments and in addition to the last 1,024 entries. A replica that needs more "
+                    "segments and including the last 1,024 entries. A replica that needs more "
                     "installs a snapshot. 0 retains nothing for replicas. It also bounds the "
                     "changes that a replication slot holds back. A slot that exceeds it is lost."},
     {.key = SETTING_KEY_MAX_WAL_SENDERS,

@@ -44,9 +44,9 @@ struct checkpoint_job {
     /* Raft log segments that may be kept for slow replicas; kept_segments must be kept. */
     uint64_t slot_segments;
     uint64_t kept_segments;
-    uint64_t slot_index; /* with kept_index: the two segment counts converted to log indexes */
-    uint64_t kept_index;
-    bool archived;  /* the archive reads the local WAL */
+    uint64_t trailing_segments; /* those that the most recent entries may take */
+    struct member_holds holds;  /* the segment counts converted to log indexes */
+    bool archived;              /* the archive reads the local WAL */
     bool forget;    /* delete the files of a snapshot that was fetched but not installed */
     bool spare;     /* leave corrupt parts as they are */
     unsigned tries; /* attempts that failed on a corrupt part */
@@ -88,8 +88,10 @@ static void work_name(struct job *job)
     c->hard = *storage_hard(s);
     const struct wal *w = storage_wal(s, STORAGE_RAFT);
     if (w != NULL) {
-        c->slot_index = wal_index_back(w, c->slot_segments);
-        c->kept_index = wal_index_back(w, c->kept_segments);
+        c->holds = (struct member_holds){.slot_index = wal_index_back(w, c->slot_segments),
+                                         .trailing_index = wal_index_back(w, c->trailing_segments),
+                                         .full_index = wal_index_back(w, 0),
+                                         .kept_index = wal_index_back(w, c->kept_segments)};
     }
 }
 
@@ -233,7 +235,7 @@ static void done_name(struct job *job)
         return;
     }
     take_start(m, &c->hard);
-    member_truncate_set_holds(m, c->slot_index, c->kept_index);
+    member_truncate_set_holds(m, c->holds);
     /* Remove no files during a snapshot install, because the incoming parts belong to no checkpoint
      * yet. */
     c->keep_count = !member_is_installing(m) ? choose_kept(m, c->keep) : 0;
@@ -267,6 +269,8 @@ static void name(struct member *m, struct checkpoint_job *c)
     m->checkpointer.durable_configuration = m->checkpointer.frozen_configuration;
     c->control = *member_control(m);
     c->slot_segments = m->settings.slot_size_max / member_control(m)->segment_size;
+    uint64_t wal_segments = m->settings.wal_size_max / member_control(m)->segment_size;
+    c->trailing_segments = wal_segments < c->slot_segments ? wal_segments : c->slot_segments;
     c->kept_segments = m->settings.segments_kept;
     c->archived = m->state == MEMBER_STANDALONE && archiver_status(m).held_index != 0;
     member_submit(m, &c->job, LANE_LOG, work_name, done_name);

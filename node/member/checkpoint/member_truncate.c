@@ -58,17 +58,36 @@ static void hold_for_slow(struct member *m, uint64_t *reach)
     bool exact = m->options.log_keep != MEMBER_TRAILING_ENTRIES;
     /* slot_index is known only after this process has recorded a checkpoint. Nothing is truncated
      * before that. */
-    bool known = m->checkpointer.truncation.slot_index > 0;
-    if (slow == NULL || exact || !known || m->settings.slot_size_max == 0) {
+    const struct member_holds *holds = &m->checkpointer.truncation.holds;
+    if (slow == NULL || exact || holds->slot_index == 0 || m->settings.slot_size_max == 0) {
         return;
     }
     int name_size = (int)strcspn(slow->address, "@");
-    bool bounded = applied + 1 < m->checkpointer.truncation.slot_index;
-    if (lower(reach, bounded ? m->checkpointer.truncation.slot_index - 1 : applied)) {
+    bool is_full = member_disk_space_is_low(m);
+    uint64_t first = is_full ? holds->full_index : holds->slot_index;
+    const char *limit =
+        is_full ? ", limited by the full disk" : ", limited by max_slot_wal_keep_size";
+    bool bounded = applied + 1 < first;
+    if (lower(reach, bounded ? first - 1 : applied)) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by,
                        "slow replica %.*s, at %" PRIu64 "%s", name_size, slow->address, applied,
-                       bounded ? ", limited by max_slot_wal_keep_size" : "");
+                       bounded ? limit : "");
+    }
+}
+
+/* Lowers *reach to keep the last entries below the checkpoint, as far as the settings allow. */
+static void hold_trailing(struct member *m, uint64_t *reach)
+{
+    struct member_truncation *t = &m->checkpointer.truncation;
+    uint64_t index = member_control(m)->checkpoint_index;
+    uint64_t first = member_disk_space_is_low(m) ? t->holds.full_index : t->holds.trailing_index;
+    uint64_t cut = index > m->options.log_keep ? index - m->options.log_keep : 0;
+    bool bounded = cut + 1 < first;
+    if (m->configuration.count > 1 && lower(reach, bounded ? first - 1 : cut)) {
+        (void)snprintf(t->retained_by, sizeof t->retained_by,
+                       "the last %" PRIu64 " entries, for slow replicas",
+                       bounded ? index - *reach : m->options.log_keep);
     }
 }
 
@@ -107,15 +126,10 @@ static uint64_t find_reach(struct member *m)
     uint64_t erased = m->erasure.index_logged;
     /* An erasure overrides the next three reasons to keep the log, but no others. */
     (void)lower(&erased, reach);
-    bool alone = m->configuration.count <= 1;
-    if (!alone && lower(&reach, index > m->options.log_keep ? index - m->options.log_keep : 0)) {
-        (void)snprintf(m->checkpointer.truncation.retained_by,
-                       sizeof m->checkpointer.truncation.retained_by,
-                       "the last %" PRIu64 " entries, for slow replicas", m->options.log_keep);
-    }
+    hold_trailing(m, &reach);
     hold_for_slow(m, &reach);
-    if (m->settings.segments_kept > 0 && m->checkpointer.truncation.kept_index > 0 &&
-        lower(&reach, m->checkpointer.truncation.kept_index - 1)) {
+    if (m->settings.segments_kept > 0 && m->checkpointer.truncation.holds.kept_index > 0 &&
+        lower(&reach, m->checkpointer.truncation.holds.kept_index - 1)) {
         (void)snprintf(m->checkpointer.truncation.retained_by,
                        sizeof m->checkpointer.truncation.retained_by, "wal_keep_segments, %" PRIu64,
                        m->settings.segments_kept);
@@ -319,10 +333,9 @@ void member_truncate_pending(struct member *m)
     }
 }
 
-void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t kept_index)
+void member_truncate_set_holds(struct member *m, struct member_holds holds)
 {
-    m->checkpointer.truncation.slot_index = slot_index;
-    m->checkpointer.truncation.kept_index = kept_index;
+    m->checkpointer.truncation.holds = holds;
 }
 
 bool member_truncate_past(struct member *m, uint64_t index)

@@ -12,10 +12,18 @@
 
 enum { MEMBER_TRAILING_ENTRIES = 1024 }; /* entries kept below a checkpoint for slow followers */
 
+/* The lowest index that each reason may keep in the Raft log, as of the last checkpoint. All are 0
+ * until this process has recorded one. */
+struct member_holds {
+    uint64_t slot_index;     /* for slow replicas */
+    uint64_t trailing_index; /* as one of the MEMBER_TRAILING_ENTRIES */
+    uint64_t full_index;     /* for both of these on a full disk: the active segment */
+    uint64_t kept_index;     /* by wal_keep_segments */
+};
+
 struct member_truncation {
-    bool pending;        /* the Raft log is truncated once a majority has our checkpoint */
-    uint64_t slot_index; /* the lowest index that may be kept for slow replicas */
-    uint64_t kept_index; /* the lowest index that wal_keep_segments keeps */
+    bool pending; /* the Raft log is truncated once a majority has our checkpoint */
+    struct member_holds holds;
     /* Truncate up to this index whatever else retains the log, to remove a corrupt entry. */
     uint64_t index_min;
     char retained_by[200]; /* why the Raft log is not truncated up to the checkpoint */
@@ -33,7 +41,7 @@ void member_truncate_checkpointed(struct member *m);
  * far as a majority has an older one. */
 void member_truncate_pending(struct member *m);
 /* Sets how far back slow replicas and wal_keep_segments hold the Raft log. */
-void member_truncate_set_holds(struct member *m, uint64_t slot_index, uint64_t kept_index);
+void member_truncate_set_holds(struct member *m, struct member_holds holds);
 /* A checkpoint would free log even though nothing changed: log that was kept
  * for a slow replica, or that the previous process did not get to truncate. */
 bool member_truncate_is_possible(struct member *m);
