@@ -114,6 +114,7 @@ cluster_python_test(line_tables ingest/line_tables.py SKIP_CODE)
 cluster_python_test(mqtt ingest/mqtt.py SKIP_CODE CLASSES Messages Limits Connections Faults)
 cluster_python_test(ordinary.clients ingest/ordinary_clients.py)
 cluster_python_test(quotas ingest/quotas.py SKIP_CODE)
+cluster_python_test(series_room ingest/series_room.py SKIP_CODE)
 cluster_python_test(write_account ingest/write_account.py SKIP_CODE)
 cluster_python_test(write_losses ingest/write_losses.py SKIP_CODE)
 

@@ -124,7 +124,7 @@ static bool store(struct sql_session *s, struct record_rows rows, struct sql_err
     sifted.sifts = true;
     rows.joins = false;
     return (run(s, &sifted, error) || sql_record_is_at_fault(error)) &&
-           store_by_halves(s, rows, error);
+           (rows.records->is_abandoned || store_by_halves(s, rows, error));
 }
 
 enum err_code sql_records_code_of(const char *state)
@@ -184,7 +184,7 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
     uint64_t lost_tag_count = records->losses.of[WRITE_LOSS_TAG_VALUES].count;
     struct sql_error error;
     bool ok = store(s, rows, &error);
-    for (size_t i = 0; TRACKS_RECORDS && ok && i < rows.count; i++) {
+    for (size_t i = 0; TRACKS_RECORDS && ok && !records->is_abandoned && i < rows.count; i++) {
         CHECK(rows.items[i].is_stored != rows.items[i].is_refused);
     }
     correct_tag_losses(&rows, lost_tag_count);

@@ -82,6 +82,8 @@ struct sql_records {
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
                    bool is_type_conflict, struct bytes column);
     void *self;
+    /* refuse() may set it when a series exceeds a limit. No record of the batch is stored then. */
+    bool is_abandoned;
 
     /* Results, which add up over calls. */
     struct write_losses losses;

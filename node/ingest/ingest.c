@@ -26,11 +26,15 @@
  * rows, so INSERTING comes last and only once.
  *
  * If a write needs rows of an unreachable cold tier, the batch is parsed again without the cold
- * times, and the request fails only at its end (ingest/lines/line_outage.h). */
+ * times, and the request fails only at its end (ingest/lines/line_outage.h).
+ *
+ * It also fails at its end if new series were refused for which retirement may soon make room. If a
+ * repeat could duplicate rows, it fails before it stores them. */
 #include "node/ingest/ingest.h"
 
 #include "ingest/lines/line_source.h"
 #include "node/ingest/ingest_internal.h"
+#include "node/member/checkpoint/member_series.h"
 #include "node/member/commit/member_propose.h"
 #include "node/service/service_account.h"
 #include "proto/cluster_version.h"
@@ -94,6 +98,32 @@ static enum ingest_state defer(struct ingest *in, enum ingest_state next)
     in->deferred = next;
     call_defer(&in->call, done_defer);
     return SUSPENDED;
+}
+
+/* --- series that await room --- */
+
+/* A part of the node that writes does not repeat. */
+static bool may_await_room(struct ingest *in)
+{
+    return in->request.caller == NULL && !in->has_stored_clock &&
+           member_series_may_find_room(in->call.member);
+}
+
+static void await_room(struct ingest *in, const struct err *refusal)
+{
+    member_series_refused(in->call.member);
+    (void)err_set(&in->series_err, ERR_UNAVAILABLE, "%s", refusal->text);
+    if (!access_is_admin(in->access, in->call.actor)) {
+        series_limits_hide_table(in->series_err.text,
+                                 loss_account_shown_table(in->catalog, in->access, in->call.actor));
+    }
+    (void)err_wrap(&in->series_err, "ended series may soon make room, so repeat the request");
+}
+
+static enum ingest_state fail_for_room(struct ingest *in)
+{
+    in->err = in->series_err;
+    return FAILING;
 }
 
 /* --- ROUTING --- */
@@ -163,7 +193,7 @@ static bool has_only_writes(const struct ingest *in)
            line_batch_counts(in->batch)->refused == 0;
 }
 
-static enum ingest_state state_after_parsing(const struct ingest *in)
+static enum ingest_state state_after_parsing(struct ingest *in)
 {
     if (in->body == BODY_PREPARED && in->freshness == CATALOG_MAY_LAG && !has_only_writes(in)) {
         return CATCHING_UP;
@@ -174,7 +204,14 @@ static enum ingest_state state_after_parsing(const struct ingest *in)
     if (in->request.is_gated) {
         return GATED;
     }
-    return count_changes(in) > 0 ? CHANGING_CATALOG : WRITING;
+    if (count_changes(in) > 0) {
+        return CHANGING_CATALOG;
+    }
+    if (in->batch_series_err.code != ERR_OK && may_await_room(in)) {
+        await_room(in, &in->batch_series_err);
+    }
+    bool is_repeated = in->series_err.code != ERR_OK;
+    return is_repeated && line_batch_counts(in->batch)->uses_clock ? fail_for_room(in) : WRITING;
 }
 
 static void done_parse(struct job *job)
@@ -333,6 +370,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     struct pending_write *pending = (struct pending_write *)r;
     struct ingest *in = pending->ingest;
     pending->ingest = NULL;
+    in->has_stored_clock |= reply->code == ERR_OK && line_batch_counts(in->batch)->uses_clock;
     write_losses_add(&in->batch_losses, &reply->result.losses);
     loss_account_tally(&reply->result.losses, in->catalog, (struct bytes){0}, &in->batch_tally);
     /* Of several errors, keep the first that a newer catalog cannot cure. */
@@ -446,6 +484,9 @@ static enum ingest_state end_batch(struct ingest *in)
         (void)err_wrap(&in->err, "only the current lines are stored, so repeat the request");
         return FAILING;
     }
+    if (in->series_err.code != ERR_OK) {
+        return fail_for_room(in);
+    }
     return in->span_count > 0 || in->request.needs_session ? defer(in, INSERTING) : ANSWERING;
 }
 
@@ -474,6 +515,11 @@ static void done_records(void *owner)
     if (r->err.code != ERR_OK) {
         in->err = r->err;
         advance(in, FAILING);
+        return;
+    }
+    if (r->series_err.code != ERR_OK) {
+        await_room(in, &r->series_err);
+        advance(in, fail_for_room(in));
         return;
     }
     in->options.before.lines += r->record_count;
@@ -507,6 +553,7 @@ static enum ingest_state insert_records(struct ingest *in)
                                          .future = in->options.future,
                                          .overlap = in->options.overlap,
                                          .is_repeated = in->request.is_repeated,
+                                         .may_await_room = may_await_room(in),
                                          .refusals = &in->refusals,
                                          .doubts = in->request.doubts,
                                          .tally = &in->tally,
@@ -657,7 +704,11 @@ static void release(struct call *c)
 
 static void note_refusal(void *context, uint64_t line, const char *reason)
 {
-    ingest_refusals_add(&((struct ingest *)context)->refusals, line, reason, false);
+    struct ingest *in = context;
+    ingest_refusals_add(&in->refusals, line, reason, false);
+    if (in->batch_series_err.code == ERR_OK && series_limits_is_shared_refusal(reason)) {
+        (void)err_set(&in->batch_series_err, ERR_FULL, "%s", reason);
+    }
 }
 
 static void fail_caller(struct call *c, enum err_code code, const char *text, const char *leader)

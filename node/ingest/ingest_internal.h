@@ -86,6 +86,11 @@ struct ingest {
     size_t span_capacity;
     struct ingest_records *records; /* NULL before INSERTING */
 
+    /* New series that a limit on all tables has refused. */
+    struct err batch_series_err; /* the first such refusal since the batch was last parsed */
+    struct err series_err;       /* if set, it fails the request, so that the sender repeats it */
+    bool has_stored_clock; /* a stored line got the current time, so a repeat would add it again */
+
     /* An outage of the cold tier. */
     enum ingest_outage outage;
     struct err outage_err;     /* fails the request after its last batch */

@@ -78,6 +78,7 @@ static void work_parse(struct job *job)
     }
     ingest_refusals_keep(&in->refusals, in->refusals_before);
     in->err = (struct err){.code = ERR_OK};
+    in->batch_series_err.code = ERR_OK;
     if (admit(in)) {
         parse_batch(in);
     }

@@ -9,6 +9,7 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
+#include "tsdb/series/series_limits.h"
 
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* bytes of parsed records */
 
@@ -28,6 +29,11 @@ static void refuse_record(void *self, const struct sql_record *record, const cha
     count_refused(r, record->table, loss_account_reason_of_refusal(reason, is_type_conflict), 1,
                   column);
     ingest_refusals_add(r->options.refusals, record->position, reason, is_type_conflict);
+    if (r->options.may_await_room && !r->has_stored_unrepeatable && r->series_err.code == ERR_OK &&
+        series_limits_is_shared_refusal(reason)) {
+        (void)err_set(&r->series_err, ERR_FULL, "%s", reason);
+        r->batch.is_abandoned = r->has_unrepeatable;
+    }
 }
 
 void ingest_records_refuse(struct ingest_records *r, uint64_t position, uint64_t count,
@@ -48,10 +54,12 @@ void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_r
 static void store_batch(struct ingest_records *r)
 {
     r->batch.items = r->items;
-    if (r->err.code == ERR_OK) {
+    r->batch.is_abandoned = r->series_err.code != ERR_OK && r->has_unrepeatable;
+    if (r->err.code == ERR_OK && !r->batch.is_abandoned) {
         enum err_code code = sql_records_store(r->task.session, &r->batch, &r->err);
         CHECK(code == r->err.code);
     }
+    r->has_stored_unrepeatable = r->has_unrepeatable && r->batch.may_have_stored;
     r->batch.count = 0;
     arena_deinit(&r->arena);
     r->arena = (struct arena){0};
@@ -88,11 +96,22 @@ static bool replaces_itself(const struct table *t, const struct sql_record *reco
     return replaces;
 }
 
-static bool may_repeat(struct ingest_records *r, const struct sql_record *record)
+/* Returns the table to which a repeat of the record could add a second row, or NULL. */
+static const struct table *duplicating_table(const struct ingest_records *r,
+                                             const struct sql_record *record)
 {
     struct table *t = NULL;
-    if (catalog_find(r->options.catalog, r->options.database, record->table, &t, NULL) != ERR_OK ||
-        replaces_itself(t, record)) {
+    return catalog_find(r->options.catalog, r->options.database, record->table, &t, NULL) ==
+                       ERR_OK &&
+                   !replaces_itself(t, record)
+               ? t
+               : NULL;
+}
+
+static bool may_repeat(struct ingest_records *r, const struct sql_record *record)
+{
+    const struct table *t = duplicating_table(r, record);
+    if (t == NULL) {
         return true;
     }
     (void)err_set(&r->err, ERR_STATE,
@@ -109,6 +128,10 @@ bool ingest_records_add(struct ingest_records *r, const struct sql_record *recor
     }
     if (ends_batch(r, record)) {
         store_batch(r);
+    }
+    if (r->options.may_await_room && !r->has_unrepeatable) {
+        bool uses_clock = r->options.unit_ns != 0 && !record->has_time;
+        r->has_unrepeatable = uses_clock || duplicating_table(r, record) != NULL;
     }
     struct sql_record_value *values = arena_array(&r->arena, record->value_count, sizeof *values);
     for (size_t i = 0; i < record->value_count; i++) {

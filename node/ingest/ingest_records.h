@@ -30,6 +30,7 @@ struct ingest_records_options {
     /* An earlier attempt may have stored the records. The request then fails with ERR_STATE at the
      * first record that would be duplicated instead of replacing its earlier copy. */
     bool is_repeated;
+    bool may_await_room;              /* see 'series_err' */
     struct ingest_refusals *refusals; /* the refused records are added to it */
     uint32_t doubts;                  /* for 'doubts' and 'tally', see struct sql_records */
     struct write_tally *tally;
@@ -48,6 +49,9 @@ struct ingest_records {
 
     /* Results, which done() may read. */
     struct err err;
+    /* With 'may_await_room': a limit on all tables has refused a series, and a repeat of the request
+     * would duplicate no row. Other records may have been left out to ensure that. */
+    struct err series_err;
     uint64_t record_count;
     uint64_t refused_count;
     /* Holds the loss counts, and tells whether rows may have been stored. */
@@ -58,6 +62,8 @@ struct ingest_records {
     size_t capacity;
     struct arena arena; /* memory of the current batch */
     bool has_run;
+    bool has_unrepeatable; /* a record so far would be added again by a repeat */
+    bool has_stored_unrepeatable;
 };
 
 /* Borrows what the options point to. It holds no memory after done(). */

@@ -53,6 +53,28 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
     solo_close(&s);
 }
 
+TEST(member_series, senders_repeat_for_a_minute_and_again_after_series_have_left)
+{
+    struct solo s;
+    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_5});
+    EXPECT_OK(solo_make_table(&s));
+    EXPECT_OK(solo_set(&s, "ts.series.max_count", "20"));
+    for (int round = 0; round < 2; round++) {
+        EXPECT_OK(solo_write_series(&s, 1, 20));
+        solo_run(&s, 2 * MEMBER_SERIES_PATIENCE_MS);
+        for (int half = 0; half < 2; half++) {
+            EXPECT(member_series_may_find_room(s.member));
+            member_series_refused(s.member);
+            solo_run(&s, MEMBER_SERIES_PATIENCE_MS / 2);
+        }
+        member_series_refused(s.member);
+        EXPECT(!member_series_may_find_room(s.member));
+        delete_all(&s);
+        solo_run(&s, 5000);
+    }
+    solo_close(&s);
+}
+
 /* Leaves 64 empty series that are older than the newest cold part. */
 static void empty_series_before_cold_part(struct tiered *t)
 {

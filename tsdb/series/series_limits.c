@@ -125,6 +125,13 @@ bool series_limits_is_refusal(const char *text)
     return strstr(text, REFUSAL_START) != NULL;
 }
 
+bool series_limits_is_shared_refusal(const char *text)
+{
+    const char *start = strstr(text, REFUSAL_START);
+    const char *own = start == NULL ? NULL : strstr(start, OF_OWN_TABLE);
+    return start != NULL && (own == NULL || (size_t)(own - start) > strcspn(start, ";"));
+}
+
 static bool names_table(const char *culprit, const struct table *t)
 {
     char start[CULPRIT_SIZE];

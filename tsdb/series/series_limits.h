@@ -57,6 +57,8 @@ MUST_CHECK enum err_code series_limits_check_table(const struct series_limits *l
  * and series_limits_hide_table() work on the text, because checkpoints store it and a leader of any
  * release may send it. */
 bool series_limits_is_refusal(const char *text);
+/* Whether that error is of a limit on all tables together. */
+bool series_limits_is_shared_refusal(const char *text);
 /* Removes the table's name from a series limit error, unless the table is 'shown', which may be
  * NULL. Other texts are unchanged. */
 void series_limits_hide_table(char *text, const struct table *shown);

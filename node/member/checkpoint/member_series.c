@@ -4,10 +4,12 @@
 #include "node/member/checkpoint/member_series.h"
 
 #include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/cold/cold_wait.h"
 #include "tsdb/series/retire_search.h"
+#include "tsdb/series/series_limits.h"
 #include "tsdb/series/series_sweep.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/tsdb_series.h"
@@ -158,6 +160,54 @@ static void tick_retiring(struct member *m)
     member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
 }
 
+static void watch_memory(struct member *m)
+{
+    uint64_t size = tsdb_series_memory(m->db);
+    if (size < m->series.memory_size) {
+        m->series.full_index = 0;
+        m->series.patience_ms = 0;
+    }
+    m->series.memory_size = size;
+}
+
+static void watch_limits(struct member *m)
+{
+    enum { SIZE_SHARE = 1024 }; /* tags never fill their limit exactly */
+    struct member_series *s = &m->series;
+    const struct series_limits l = tsdb_series_limits(m->db);
+    bool is_full = l.budget_reached > 0 || l.used.count >= l.count_max ||
+                   l.used.size >= l.size_max - l.size_max / SIZE_SHARE;
+    if (!is_full || !s->near_limit || tsdb_cluster_version(m->db) < CLUSTER_VERSION_5) {
+        s->full_index = 0;
+    } else if (s->full_index == 0) {
+        s->full_index = m->applied_index;
+    }
+}
+
+bool member_series_may_find_room(struct member *m)
+{
+    struct member_series *s = &m->series;
+    if (m->db == NULL) {
+        return true; /* a snapshot is replacing the state */
+    }
+    watch_memory(m);
+    uint64_t count = (uint64_t)tsdb_setting_value(m->db, SETTING_KEY_SERIES_MAX_COUNT);
+    if (count != s->limit_count || tsdb_series_budget(m->db) != s->limit_size) {
+        s->limit_count = count;
+        s->limit_size = tsdb_series_budget(m->db);
+        s->patience_ms = 0;
+    }
+    return tsdb_cluster_version(m->db) >= CLUSTER_VERSION_5 &&
+           (s->patience_ms == 0 || m->now_ms < s->patience_ms);
+}
+
+void member_series_refused(struct member *m)
+{
+    if (member_series_may_find_room(m) && m->series.patience_ms == 0) {
+        m->series.patience_ms = m->now_ms + MEMBER_SERIES_PATIENCE_MS;
+    }
+}
+
 void member_series_tick(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -168,11 +218,13 @@ void member_series_tick(struct member *m)
     if (!member_may_view(m)) {
         return;
     }
+    watch_memory(m);
     if (m->now_ms >= s->poll_ms) {
         s->poll_ms = m->now_ms + POLL_MS;
         s->interval_ms = (uint64_t)tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_INTERVAL);
         tsdb_series_set_budget(m->db, member_memory_series_budget(m));
         s->near_limit = member_may_propose(m) && tsdb_series_are_near_limit(m->db);
+        watch_limits(m);
     }
     s->is_awaited = s->is_awaited && member_may_propose(m);
     s->retires_woken = s->retires_woken && member_may_propose(m);
@@ -226,6 +278,9 @@ void member_series_retire_woken(struct member *m)
 
 bool member_series_wants_checkpoint(const struct member *m)
 {
+    if (m->series.full_index > member_control(m)->checkpoint_index) {
+        return true;
+    }
     return m->series.retires_woken &&
            (m->series.woken_index > member_control(m)->checkpoint_index ||
             (retired_list(m).size > 0 && member_series_can_remove(m)));
