@@ -60,6 +60,7 @@ struct tsdb_compaction {
     uint64_t rows_done;
     uint64_t rows_total; /* upper bound on the rows to write */
     uint64_t size_max;   /* estimated size of the output file in bytes */
+    bool has_dead_rows;  /* the output leaves rows out, so it may be far below 'size_max' */
     bool whole;          /* the merge is complete */
     bool unreadable;     /* on failure: an input part is corrupt; the merge can be retried */
 };

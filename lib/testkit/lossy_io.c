@@ -20,7 +20,8 @@ struct lossy_io {
     char *dir;
     char *scratch; /* real temporary path, used by make_real() */
     char fault[IO_PATH_MAX];
-    bool limited; /* the fake disk has a limit of space */
+    bool limited;  /* the fake disk has a limit of space */
+    uint64_t room; /* as last asked for */
     uint64_t boot_id;
     pthread_mutex_t mutex;
 };
@@ -81,11 +82,12 @@ static struct asked ask(const struct lossy_io *l)
 static void limit_room(struct lossy_io *l)
 {
     struct asked asked = ask(l);
-    if (asked.limited != l->limited) {
+    if (asked.limited != l->limited || asked.room != l->room) {
         /* A capacity of 0 means no limit. */
         uint64_t capacity = fake_disk_used(l->disk) + asked.room;
         fake_disk_set_capacity(l->disk, asked.limited ? capacity : 0);
         l->limited = asked.limited;
+        l->room = asked.room;
     }
 }
 

@@ -40,6 +40,7 @@
 #include "node/member/commit/member_raft.h"
 #include "node/member/commit/member_raft_load.h"
 #include "node/member/commit/member_read.h"
+#include "node/member/commit/member_reserve.h"
 #include "node/member/commit/member_standalone.h"
 #include "node/member/commit/member_streams.h"
 #include "node/member/locks/member_locks.h"
@@ -136,6 +137,7 @@ struct member {
     struct member_reads reads;
     struct member_stream_list streams;
     struct member_logs logs;
+    struct member_reserve reserve;
     struct member_disk_space disk_space;
 
     /* locks/ */

@@ -251,6 +251,7 @@ void member_close(struct member *m)
     mem_free(m->options.peers);
     member_proposer_close(m);
     member_outcomes_close(m);
+    member_autovacuum_close(m);
     member_uploads_close(&m->forwarder.uploads);
     buf_deinit(&m->peers.send_buf);
     settings_unref(m->settings.values);

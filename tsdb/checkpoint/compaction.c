@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/checkpoint/part_build.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tsdb_checkpoint.h"
@@ -22,6 +23,7 @@ struct merge {
     struct part_build *build; /* NULL: not begun */
     bool whole;
     bool has_thawed;
+    bool has_dead_rows;
 };
 
 static bool was_there(const void *index, uint64_t table_id, const struct hidden *h)
@@ -39,6 +41,25 @@ static int64_t floor_then(const void *context, const struct table *t)
     }
     return low < task->table_count && task->tables[low].id == t->id ? task->tables[low].time_floor
                                                                     : t->time_floor;
+}
+
+static bool has_dead_rows(const struct merge *m)
+{
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, m->catalog, 1);
+    bool has = false;
+    for (size_t i = 0; i < m->count && !has; i++) {
+        const struct extents *all = part_extents(m->parts[i]);
+        uint64_t size = 0;
+        for (size_t j = 0; j < all->count; j++) {
+            const struct extent *x = &all->items[j];
+            size += compaction_size_expired(compaction_rules_table(&rules, x->table_id), x);
+        }
+        has = size > part_info(m->parts[i])->size / REWRITE_GAIN_SHARE ||
+              part_has_deletes(m->parts[i], m->tombstones);
+    }
+    compaction_rules_deinit(&rules);
+    return has;
 }
 
 struct merge *compaction_open(struct io *io, const char *dir, const struct compaction_task *task,
@@ -67,6 +88,7 @@ struct merge *compaction_open(struct io *io, const char *dir, const struct compa
         }
     }
     CHECK(m->count > 0);
+    m->has_dead_rows = has_dead_rows(m);
     return m;
 }
 
@@ -240,5 +262,6 @@ enum err_code tsdb_compaction_step(struct tsdb *db, uint64_t size_max, struct ts
     out->rows_done = compaction_rows_done(m);
     out->rows_total = compaction_row_count(m);
     out->size_max = merge_size(m);
+    out->has_dead_rows = m->has_dead_rows;
     return code;
 }

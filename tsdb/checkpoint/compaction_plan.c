@@ -82,6 +82,19 @@ static bool is_gone(const struct table *t, const struct extent *e)
     return t == NULL || e->time_last < t->time_floor;
 }
 
+uint64_t compaction_size_expired(const struct table *t, const struct extent *e)
+{
+    if (is_gone(t, e)) {
+        return e->size;
+    }
+    if (e->time_first >= t->time_floor) {
+        return 0;
+    }
+    double width = (double)((uint64_t)e->time_last - (uint64_t)e->time_first) + 1;
+    return (uint64_t)((double)e->size *
+                      ((double)((uint64_t)t->time_floor - (uint64_t)e->time_first) / width));
+}
+
 static void look_at_extent(const struct compaction_rules *r, const struct extent *e,
                            struct merge_part *out)
 {

@@ -53,6 +53,9 @@ struct merge_part {
 /* Returns whether a part has no visible rows left. This is a cheaper way to get
  * merge_look().gone. */
 bool compaction_is_gone(const struct compaction_rules *r, const struct extents *x);
+/* Estimates the bytes of an extent that have expired. 't' is its table, or NULL if that was dropped,
+ * and then all bytes count. */
+uint64_t compaction_size_expired(const struct table *t, const struct extent *e);
 struct merge_part merge_look(const struct compaction_rules *r, uint64_t size,
                              const struct extents *x);
 /* How many of the newest parts a merge could take, now or later. */

@@ -53,7 +53,8 @@ struct part_list {
     size_t count;
 };
 
-/* The parts that the log declares lost, because no reachable node has an intact copy. */
+/* The parts that the log declares lost, because no reachable node has an intact copy. A vacuum's
+ * detour (vacuum.h) lists the parts that it skips in the same way. */
 struct lost_parts {
     struct hash128 hashes[TSDB_DAMAGE_MAX];
     size_t count;

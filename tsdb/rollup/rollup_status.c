@@ -176,12 +176,14 @@ struct rollup_work tsdb_rollup_work(struct tsdb *db, uint64_t now_ms)
         const struct table *view = catalog_table_of_id(v->catalog, s->id);
         work.advances |= rollup_watermark_at(view, now_ms) > s->watermark;
         work.refreshes |= s->marks.count > 0;
-        work.is_urgent |= s->marks.count > 0 && expiry_delay_ms(v, view, s, now_ms) > 0;
+        work.is_awaited |= s->marks.count > 0 && expiry_delay_ms(v, view, s, now_ms) > 0;
         for (size_t k = 0; k < s->marks.count; k++) {
             const struct rollup_mark *m = &s->marks.items[k];
-            work.is_urgent |= m->kind == MARK_FILL || m->index <= s->awaited_index;
+            work.is_urgent |= m->kind == MARK_FILL;
+            work.is_awaited |= m->index <= s->awaited_index;
         }
     }
+    work.is_urgent |= work.is_awaited;
     version_unpin(v);
     return work;
 }

@@ -32,9 +32,10 @@ struct rollup_status *tsdb_rollup_statuses(struct tsdb *db, uint64_t now_ms, siz
 
 /* The maintenance that the leader needs to do for materialized views. */
 struct rollup_work {
-    bool advances;  /* a watermark is due to move */
-    bool refreshes; /* some buckets are dirty */
-    bool is_urgent; /* a view is being filled, or a user or expiry is waiting for a refresh */
+    bool advances;   /* a watermark is due to move */
+    bool refreshes;  /* some buckets are dirty */
+    bool is_urgent;  /* a view is being filled, or a user or expiry is waiting for a refresh */
+    bool is_awaited; /* the same, but filling alone does not count */
 };
 struct rollup_work tsdb_rollup_work(struct tsdb *db, uint64_t now_ms);
 

@@ -3,6 +3,7 @@
  *
  * A vacuum rewrites whole parts, which tables share. So a table with enough dead rows still waits
  * until they are worth the rewrite, alone or together with those of the other tables. */
+#include "base/hash.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/checkpoint/compaction_plan.h"
@@ -56,6 +57,7 @@ struct survey {
     const struct version *version;
     double scale;
     bool is_urgent; /* deletes would soon be refused */
+    bool lacks_space;
     struct balance total;
     bool *is_counted[VGROUP_COUNT]; /* for each local part: 'total' includes its size */
 };
@@ -93,11 +95,12 @@ static bool add_table(struct survey *s, const struct table *t, struct balance *o
     uint64_t dead = vacuum_dead_rows(v, t);
     uint64_t threshold =
         (uint64_t)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_THRESHOLD);
-    if (dead <= threshold) {
+    if (dead <= (s->lacks_space ? 0 : threshold)) {
         return false;
     }
     const struct stored_amount stored = vacuum_local_amount(v->parts, t->id);
-    if (!s->is_urgent && (double)(dead - threshold) <= (double)stored.row_count * s->scale) {
+    if (!s->is_urgent && !s->lacks_space &&
+        (double)(dead - threshold) <= (double)stored.row_count * s->scale) {
         return false;
     }
     out->freed = (double)dead * (double)stored.size / (double)(stored.row_count + 1);
@@ -123,10 +126,11 @@ static bool is_first_of_table(const struct undo_list *l, size_t position)
     return position == 0;
 }
 
-static void put_due_tables(const struct version *v, struct buf *body)
+static void put_due_tables(const struct version *v, bool lacks_space, struct buf *body)
 {
     struct survey s = {
         .version = v,
+        .lacks_space = lacks_space,
         .scale = (double)settings_value(v->settings, SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR) /
                  (double)ALL,
         .is_urgent = row_tombstones_count(tombstones_of_rows(v->tombstones)) > ROW_TOMBSTONES_MANY,
@@ -160,7 +164,7 @@ bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
     bool is_free = !vacuum_state_is_running(v->vacuum) ||
                    (v->vacuum->awaits_thaw && tsdb_cluster_version(db) >= CLUSTER_VERSION_4);
     if (undo_list_count(v->undo) > 0 && is_free) {
-        put_due_tables(v, body);
+        put_due_tables(v, false, body);
     }
     version_unpin(v);
     if (body->size > size) {
@@ -168,4 +172,79 @@ bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
             body, &(struct vacuum_order){.vacuums = true, .automatic = true, .time_ms = now_ms});
     }
     return body->size > size;
+}
+
+/* --- on a full disk --- */
+
+/* Whether dropped tables or expired rows take a notable share of the part. Adds the tables with such
+ * rows to 'expired', with their cutoffs as times. */
+static bool is_worn(const struct compaction_rules *rules, const struct part *p,
+                    struct extents *expired)
+{
+    const struct extents *all = part_extents(p);
+    if (compaction_is_gone(rules, all)) {
+        return false; /* the next checkpoint drops it */
+    }
+    bool is_found = false;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct extent *x = &all->items[i];
+        const struct table *t = compaction_rules_table(rules, x->table_id);
+        if ((t != NULL && t->internal) ||
+            compaction_size_expired(t, x) <= part_info(p)->size / REWRITE_GAIN_SHARE) {
+            continue;
+        }
+        is_found = true;
+        if (t != NULL) {
+            extents_add(expired, &(struct extent){t->id, t->time_floor, t->time_floor, 1, 1});
+        }
+    }
+    return is_found;
+}
+
+static void put_worn_tables(const struct version *v, struct buf *body, struct buf *causes)
+{
+    struct compaction_rules rules;
+    struct extents expired = {0};
+    uint64_t worn_count = 0;
+    compaction_rules_init(&rules, v->catalog, 1);
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < v->parts->local_counts[i]; j++) {
+            worn_count += is_worn(&rules, v->parts->local[i][j], &expired) ? 1 : 0;
+        }
+    }
+    for (size_t i = 0; i < expired.count; i++) {
+        vacuum_put_table(body, expired.items[i].table_id, 0);
+    }
+    if (worn_count > 0) {
+        buf_put_varint(causes, rules.table_count);
+        extents_encode(&expired, causes);
+    }
+    extents_deinit(&expired);
+    compaction_rules_deinit(&rules);
+}
+
+uint64_t tsdb_autovacuum_body_for_space(struct tsdb *db, uint64_t now_ms, struct buf *body)
+{
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_2) {
+        return 0;
+    }
+    struct version *v = versions_pin(&db->versions);
+    struct buf tables = {0};
+    struct buf causes = {0};
+    put_due_tables(v, true, &tables);
+    struct cursor c = cursor_of(buf_bytes(&tables));
+    for (uint64_t id = 0; vacuum_next_table(&c, &id, &(uint64_t){0});) {
+        buf_put_varint(&causes, undo_list_total(v->undo, id).index);
+    }
+    put_worn_tables(v, &tables, &causes);
+    version_unpin(v);
+    uint64_t hash = causes.size > 0 ? hash64(buf_bytes(&causes)) | 1 : 0;
+    if (hash != 0) {
+        buf_put_bytes(body, buf_bytes(&tables));
+        vacuum_put_order(
+            body, &(struct vacuum_order){.vacuums = true, .automatic = true, .time_ms = now_ms});
+    }
+    buf_deinit(&tables);
+    buf_deinit(&causes);
+    return hash;
 }

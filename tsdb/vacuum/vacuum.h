@@ -71,5 +71,25 @@ uint64_t tsdb_cleaned_index(const struct tsdb *db);
 /* Appends the body of a VACUUM command for the tables that have enough dead rows. Returns false if
  * no table is due. */
 bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body);
+/* The same for a full disk: any share of dead rows counts, and so do expired rows and dropped
+ * tables. Returns a hash of those causes, or 0 if no vacuum is worth it. */
+uint64_t tsdb_autovacuum_body_for_space(struct tsdb *db, uint64_t now_ms, struct buf *body);
+
+/* --- detours ---
+ *
+ * A compaction that lacks disk space holds up all others, also those that would free space. A
+ * checkpoint gives it up if it lists an input as lost, and then chooses among the other parts. That
+ * checkpoint might take the run for complete, so a VACUUM command without tables must follow it. */
+
+/* What the leader remembers between detours. It starts with zeros. */
+struct vacuum_detour {
+    struct lost_parts failed;  /* an input of each compaction that was given up in a row */
+    uint64_t checkpoint_index; /* the caller sets these two to the commands of the last detour */
+    uint64_t vacuum_index;
+};
+
+/* Lists the parts that the next checkpoint should skip. False: the vacuum has nothing else to do, or
+ * may skip nothing, as with FULL, COLD and ERASE. All proposed entries must be applied. */
+bool tsdb_vacuum_plan_detour(struct tsdb *db, struct vacuum_detour *d, struct lost_parts *skipped);
 
 #endif

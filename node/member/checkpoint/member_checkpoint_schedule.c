@@ -55,6 +55,18 @@ void member_checkpoint_propose_plain(struct member *m)
     propose(m, &body);
 }
 
+void member_checkpoint_propose_skipping(struct member *m, const struct lost_parts *skipped)
+{
+    struct buf body = {0};
+    put_compaction(m, 0, &body);
+    for (size_t i = 0; i < skipped->count; i++) {
+        char name[PART_NAME_SIZE];
+        part_name(skipped->hashes[i], name);
+        wire_put_str(&body, PB_CHECKPOINT_LOST_PARTS, name);
+    }
+    propose(m, &body);
+}
+
 /* Requests a checkpoint at 'index' or later, because the disk has lost data that only memory still
  * has. */
 void member_checkpoint_need(struct member *m, uint64_t index)
@@ -90,7 +102,8 @@ static bool is_due(struct member *m)
                  member_memory_wants_checkpoint(m);
     grown =
         grown || ((m->series.near_limit || m->series.is_awaited) && member_series_can_remove(m));
-    changed = changed || (full && member_truncate_is_possible(m));
+    changed = changed || (full && (member_truncate_is_possible(m) ||
+                                   member_disk_space_of_peer_awaits_checkpoint(m)));
     if (changed && (grown || m->now_ms >= m->schedule.next_ms)) {
         return true;
     }
@@ -223,5 +236,5 @@ bool member_schedule_is_urgent(const struct member *m)
     return m->now_ms >= m->schedule.next_ms || m->schedule.requests.first != NULL ||
            m->schedule.index_needed > member_control(m)->checkpoint_index ||
            tsdb_vacuum_is_running(m->db) || tier_mover_is_urgent(m) || m->series.is_awaited ||
-           m->erasure.report.wait == ERASURE_WAITS_FOR_LOG;
+           m->series.full_index != 0 || m->erasure.report.wait == ERASURE_WAITS_FOR_LOG;
 }

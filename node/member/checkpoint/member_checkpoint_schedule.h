@@ -11,6 +11,8 @@
 #include "node/member/member_request.h"
 #include "raft/entry.h"
 
+struct lost_parts;
+
 struct member_schedule {
     uint64_t next_ms; /* when the checkpoint interval ends; 0: not set yet */
     /* Earliest time for another proposal, unless the last one is applied first. */
@@ -27,6 +29,8 @@ struct member_schedule {
 void member_checkpoint_propose(struct member *m);
 /* Proposes a checkpoint that takes on no other work. It may follow one that is not written yet. */
 void member_checkpoint_propose_plain(struct member *m);
+/* Proposes a checkpoint that neither continues nor plans a compaction of the listed parts. */
+void member_checkpoint_propose_skipping(struct member *m, const struct lost_parts *skipped);
 /* Appends the body of a CHECKPOINT command that is proposed now. */
 void member_checkpoint_body(const struct member *m, struct buf *out);
 /* The disk lost entries that only memory still has. A checkpoint is due until

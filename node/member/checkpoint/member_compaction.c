@@ -9,7 +9,10 @@
  *
  * A compaction is spread over checkpoint_completion_target of the time between
  * two checkpoints, which under load is shorter than the configured interval. It
- * stops pausing once another checkpoint has completed, and during a vacuum. */
+ * stops pausing once another checkpoint has completed, and during a vacuum.
+ *
+ * A compaction needs as much free space as its inputs take. One that leaves out dead rows may need
+ * far less, so it is attempted anyway, and the free space is measured after each step. */
 #include "node/member/checkpoint/member_compaction.h"
 
 #include <inttypes.h>
@@ -20,6 +23,8 @@
 
 enum {
     RETRY_MS = 1000,
+    ATTEMPT_SIZE_MIN = 32 * LIMIT_KIB,
+    PEER_PATIENCE_MS = 10000, /* how much longer than twice the leader's time a peer may take */
     /* The most checkpoints that may omit a planned compaction, so that parts do not pile up. */
     CHECKPOINTS_MAX = 32,
     ALL = 1000, /* 100%, in thousandths */
@@ -44,6 +49,7 @@ static void follow(struct member *m)
         m->compaction.passed = 0;
         m->compaction.stuck = false;
         m->compaction.lacks_space = false;
+        m->compaction.is_too_large = false;
         m->compaction.retry = (struct space_backoff){0};
     }
 }
@@ -57,6 +63,10 @@ static void work_compact(struct job *job)
 static void take_step(struct member *m, const struct compaction_job *j)
 {
     m->compaction.progress = j->made;
+    m->compaction.ended_ms = m->now_ms;
+    if (j->made.has_dead_rows && member_compaction_lacks_space(m)) {
+        member_disk_space_cleaned(m); /* the next step needs a new measurement */
+    }
     if (j->code == ERR_OK) {
         return;
     }
@@ -66,6 +76,7 @@ static void take_step(struct member *m, const struct compaction_job *j)
         member_damage_seen(m);
     } else if (j->code == ERR_NO_SPACE) {
         /* The free space looked sufficient, so a quota may be the cause. */
+        m->compaction.is_too_large = true;
         space_backoff_failed(&m->compaction.retry, m->now_ms);
     } else {
         /* fail-stop, as for a failed checkpoint (D4). */
@@ -140,6 +151,41 @@ static void wait_for_space(struct member *m)
     }
 }
 
+/* How many bytes an attempt may write next. It stays far enough from the reserve that no write is
+ * refused for it. Only a vacuum that finds the disk that full already may use the reserve. */
+static uint64_t attempt_size(struct member *m, uint64_t step_size)
+{
+    bool is_roomy = member_disk_space_beside(m, step_size + 2 * m->disk_space.measured.segment);
+    if (m->compaction.progress.rows_done == 0) {
+        m->compaction.uses_reserve = !is_roomy && tsdb_vacuum_is_running(m->db);
+    }
+    if (!m->compaction.uses_reserve) {
+        return is_roomy ? step_size : 0;
+    }
+    uint64_t size = member_disk_space_spare(m) / 2;
+    if (size < ATTEMPT_SIZE_MIN) {
+        return 0;
+    }
+    return size < step_size ? size : step_size;
+}
+
+static void attempt(struct member *m, uint64_t step_size)
+{
+    if (member_disk_space_is_outdated(m)) {
+        return;
+    }
+    uint64_t size = attempt_size(m, step_size);
+    m->compaction.is_too_large = size == 0;
+    if (size > 0) {
+        submit(m, size);
+        return;
+    }
+    if (m->compaction.progress.rows_done > 0) {
+        space_backoff_failed(&m->compaction.retry, m->now_ms);
+    }
+    wait_for_space(m);
+}
+
 void member_compaction_tick(struct member *m)
 {
     bool takes_part = member_is_active(m);
@@ -153,10 +199,20 @@ void member_compaction_tick(struct member *m)
         !space_backoff_look(&m->compaction.retry, m->now_ms, member_disk_space_free(m))) {
         return;
     }
-    if (!has_space(m)) {
+    uint64_t step_size =
+        m->options.checkpoint_step != 0 ? m->options.checkpoint_step : MEMBER_WRITE_STEP;
+    if (t->rows_total == 0 && !member_disk_space_beside(m, step_size)) {
+        submit(m, 0); /* writes nothing, but tells the size of the compaction */
+    } else if (has_space(m)) {
+        if (is_due(m)) {
+            m->compaction.is_too_large = false;
+            submit(m, step_size);
+        }
+    } else if (t->has_dead_rows) {
+        attempt(m, step_size);
+    } else {
+        m->compaction.is_too_large = true;
         wait_for_space(m);
-    } else if (is_due(m)) {
-        submit(m, m->options.checkpoint_step != 0 ? m->options.checkpoint_step : MEMBER_WRITE_STEP);
     }
 }
 
@@ -215,6 +271,19 @@ static bool peers_have_space(const struct member *m)
 bool member_compaction_is_in_the_way(const struct member *m)
 {
     return m->compaction.step_running && tsdb_compaction_index(m->db) == 0;
+}
+
+bool member_compaction_is_stalled(const struct member *m)
+{
+    const struct member_compaction *c = &m->compaction;
+    if (c->progress.index == 0 || c->progress.index != tsdb_compaction_index(m->db)) {
+        return false;
+    }
+    if (!c->progress.whole) {
+        return c->is_too_large && !c->step_running;
+    }
+    return !peers_have_space(m) &&
+           m->now_ms >= c->ended_ms + (c->ended_ms - c->started_ms) + PEER_PATIENCE_MS;
 }
 
 uint64_t member_compaction_that_joins(const struct member *m)

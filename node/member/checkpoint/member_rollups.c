@@ -64,7 +64,7 @@ static void done_proposal(struct member_request *request, const struct member_re
     r->poll_ms = request->member->now_ms + (r->goes_on ? 0 : RETRY_MS);
 }
 
-/* Proposes the command through the path for clients, so that a full disk refuses it. */
+/* Proposes the command through the path for clients, so that a full disk can refuse it. */
 static void propose(struct member *m, enum command_kind kind, const struct buf *body)
 {
     set_state(&m->rollups, REFRESHER_PROPOSING);

@@ -167,8 +167,23 @@ void member_disk_space_retry(struct member *m)
     }
 }
 
+static size_t count_full_peers(const struct member *m)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
+        count += member_peer_is_awaited(m, p) && p->disk_full ? 1 : 0;
+    }
+    return count;
+}
+
 void member_disk_space_tick(struct member *m)
 {
+    size_t full_count = count_full_peers(m);
+    if (full_count > m->disk_space.full_peer_count) {
+        m->disk_space.peer_full_index = m->applied_index + 1;
+    }
+    m->disk_space.full_peer_count = full_count;
     if (m->now_ms >= m->disk_space.retry_ms) {
         member_disk_space_retry(m);
     }
@@ -258,6 +273,17 @@ bool member_disk_space_beside(const struct member *m, uint64_t size)
     return is_unlimited(m) || wanted(m, 0) + size <= m->disk_space.measured.free;
 }
 
+uint64_t member_disk_space_spare(const struct member *m)
+{
+    enum { MARGIN_SHARE = 4 };
+    if (is_unlimited(m)) {
+        return UINT64_MAX;
+    }
+    uint64_t needs =
+        tsdb_memory_size(m->db) + tsdb_manifest_size(m->db) + LIMIT_ROOM_MARGIN_SIZE / MARGIN_SHARE;
+    return m->disk_space.measured.free > needs ? m->disk_space.measured.free - needs : 0;
+}
+
 /* The reserve includes four segments: two that may be preallocated, one as the margin of
  * member_disk_space_is_tight(), and one as a gap between that limit and this one. */
 uint64_t member_disk_space_reserve(const struct member *m)
@@ -323,12 +349,13 @@ struct replica_room member_disk_space_for_appends(const struct member *m)
 
 bool member_disk_space_of_peer_is_low(const struct member *m)
 {
-    for (size_t i = 0; i < m->peers.count; i++) {
-        if (member_peer_is_awaited(m, &m->peers.items[i]) && m->peers.items[i].disk_full) {
-            return true;
-        }
-    }
-    return false;
+    return count_full_peers(m) > 0;
+}
+
+bool member_disk_space_of_peer_awaits_checkpoint(const struct member *m)
+{
+    return m->disk_space.full_peer_count > 0 &&
+           member_control(m)->checkpoint_index < m->disk_space.peer_full_index;
 }
 
 bool member_disk_space_wants_checkpoint(const struct member *m)

@@ -32,6 +32,9 @@ struct member_disk_space {
     bool low;             /* writes are refused and appends are dropped */
     uint64_t needed;      /* free bytes that the last refused write needed */
     uint64_t transfer_ms; /* the earliest time for another leadership transfer for lack of space */
+    size_t full_peer_count;
+    /* A peer has been full since this index. Only a later checkpoint truncates its log further. */
+    uint64_t peer_full_index;
     struct job_queue blocked; /* jobs that found the disk full */
     uint64_t retry_ms;        /* when the blocked jobs are retried */
 };
@@ -58,6 +61,8 @@ MUST_CHECK enum err_code member_disk_space_of_majority(const struct member *m, s
 struct replica_room member_disk_space_for_appends(const struct member *m);
 /* Whether background work may use 'size' bytes of disk, beside the reserve for writes. */
 bool member_disk_space_beside(const struct member *m, uint64_t size);
+/* The free bytes that the next checkpoint does not need. Only work that frees space may use them. */
+uint64_t member_disk_space_spare(const struct member *m);
 /* The free bytes at which spill files stop growing. It is well above what writes need. */
 uint64_t member_disk_space_reserve(const struct member *m);
 /* Whether writes will be refused after about one more segment. */
@@ -69,6 +74,8 @@ void member_disk_space_wait(struct member *m, struct job *job);
 void member_disk_space_retry(struct member *m);
 /* Whether any connected peer has reported a full disk. */
 bool member_disk_space_of_peer_is_low(const struct member *m);
+/* Whether no checkpoint has been made since a peer's disk became full. */
+bool member_disk_space_of_peer_awaits_checkpoint(const struct member *m);
 /* This disk or a peer's is full, and no checkpoint was made for that recently. */
 bool member_disk_space_wants_checkpoint(const struct member *m);
 /* Describes a full disk for the status. With enough space, the text is that of

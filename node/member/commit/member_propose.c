@@ -13,6 +13,7 @@
 #include "node/member/member_internal.h"
 #include "proto/packed.h"
 #include "proto/transaction.h"
+#include "tsdb/catalog/catalog.h"
 #include "tsdb/tsdb_parsed.h"
 
 /* The limit on the bytes of commands in one entry. It leaves space for a command's header and for
@@ -372,6 +373,15 @@ static enum err_code check_manifest_size(const struct member *m, struct err *e)
                    size / LIMIT_MIB, LIMIT_MANIFEST_SIZE_MAX / LIMIT_MIB);
 }
 
+/* A transaction that only drops needs neither memory nor room in the manifest. */
+static bool only_drops(struct member *m, const struct command *command)
+{
+    struct catalog *catalog = tsdb_catalog(m->db);
+    bool drops = space_use_of(catalog, command) == SPACE_USE_DROPS;
+    catalog_unref(catalog);
+    return drops;
+}
+
 static void accept_clock(struct member *m, struct command command, struct member_request *r)
 {
     struct err e;
@@ -392,16 +402,16 @@ static void propose_here(struct member *m, const struct command *command, struct
     if (!member_admit_command(m, command, r)) {
         return;
     }
-    bool room = command_has(command->kind, COMMAND_FREES_SPACE) ||
-                (member_disk_space_for(m, command->body.size, &e) == ERR_OK &&
-                 member_disk_space_of_majority(m, &e) == ERR_OK);
+    struct reserve_draw draw;
+    bool room = member_reserve_admit(m, command, &draw, &e) == ERR_OK;
     if (member_kept_delay(m, command, r)) {
         return;
     }
     if (room && command_adds_rows(command->kind)) {
-        room = check_manifest_size(m, &e) == ERR_OK;
+        room = check_manifest_size(m, &e) == ERR_OK || only_drops(m, command);
     }
-    if (room && command_adds_rows(command->kind) && member_memory_holds(m)) {
+    if (room && command_adds_rows(command->kind) && member_memory_holds(m) &&
+        !only_drops(m, command)) {
         member_memory_hold(m, command, r);
         return;
     }
@@ -421,6 +431,7 @@ static void propose_here(struct member *m, const struct command *command, struct
         return;
     }
     member_audit_command(m, command, r);
+    member_reserve_draw(m, draw);
     if (command_adds_rows(command->kind)) {
         /* An untrusted clock jump must be in the log before these rows are checked for future
          * times. */

@@ -185,6 +185,10 @@ static bool await(struct bucket_wait w, const struct table *view)
         if (has_ended(&w, reports)) {
             return w.can_freeze;
         }
+        /* The leader refuses the repeat if a full disk leaves no room for the buckets. */
+        if (reports && !announce_wait(x, view)) {
+            return false;
+        }
         report_ms += reports ? PROGRESS_MS : 0;
         b->pause(b->self, pause_ms);
     }
