@@ -76,11 +76,12 @@ class Trial(contextlib.ExitStack):
         self.first_term = system.term()
         self.numbers = itertools.count(1)
         self.loads: list[OpenLoad] = []
+        self.running = contextlib.ExitStack()  # ends the loads, before their connections close
 
     def load(self, send: Send, rate: float = RATE, timeout: float = TIMEOUT_SECONDS,
              in_flight_max: int = 512) -> OpenLoad:
         self.loads.append(OpenLoad(send, self.numbers, rate, timeout, in_flight_max))
-        self.callback(self.loads[-1].close)
+        self.running.callback(self.loads[-1].close)
         return self.loads[-1]
 
     def stop_loads(self) -> None:
@@ -114,8 +115,7 @@ class Trial(contextlib.ExitStack):
     def finish(self, loads: Sequence[OpenLoad]) -> Figures:
         """Ends all loads, restarts the nodes that have exited, and counts the errors of 'loads'."""
         self.stop_loads()
-        for load in self.loads:
-            load.close()
+        self.running.close()
         system = self.system
         exited = [i for i, process in enumerate(system.processes) if process.poll() is not None]
         for i in exited:
@@ -238,7 +238,7 @@ def cases_of(lengths: Lengths) -> dict[str, list[Case]]:
 
 
 def measure_case(case: Case, lengths: Lengths, system: System) -> Figures:
-    with system, Trial(system, lengths) as trial:
+    with system, Trial(system, lengths) as trial, trial.running:
         figures = case.measure(trial)
     return figures
 
