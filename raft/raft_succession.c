@@ -173,6 +173,19 @@ static void retry(struct replica *r, uint64_t turns)
     }
 }
 
+/* A rival campaigns in our term. Either may still win with the votes that are under way, unless it
+ * needs the other's. */
+static void meet_rival(struct replica *r, const struct raft_request_vote *request)
+{
+    CHECK(r->core.state == RAFT_CANDIDATE);
+    CHECK(request->term >= r->hard_term);
+    int ahead = compare_logs(r, request);
+    bool is_earlier = place_of(r, r->options.id) < place_of(r, request->candidate_id);
+    if (!request->pre_vote && (ahead > 0 || (ahead == 0 && is_earlier))) {
+        retry(r, r->succession.dead && needs_all_survivors(r) ? 0 : 1);
+    }
+}
+
 void raft_succession_asked(struct replica *r, const struct raft_request_vote *request)
 {
     struct raft_succession *s = &r->succession;
@@ -189,12 +202,7 @@ void raft_succession_asked(struct replica *r, const struct raft_request_vote *re
     int ahead = compare_logs(r, request);
     unsigned place = place_of(r, r->options.id);
     if (r->core.state == RAFT_CANDIDATE && !r->core.candidate_state.in_pre_vote) {
-        /* A rival in our term. Either may still win with the votes that are under way, unless
-         * it needs the other's. */
-        bool better = ahead > 0 || (ahead == 0 && place < place_of(r, request->candidate_id));
-        if (!request->pre_vote && better) {
-            retry(r, s->dead && needs_all_survivors(r) ? 0 : 1);
-        }
+        meet_rival(r, request);
     } else if (ahead > 0) {
         /* Our log is better, so plan a campaign, but do not disturb an election that can
          * succeed. If we have voted for a third node, wait for its result. With more than four
