@@ -7,6 +7,7 @@ import os
 import re
 import socket
 import subprocess
+import sys
 import time
 import weakref
 
@@ -123,6 +124,13 @@ class Cluster:
             if process is not None:
                 process.kill()
                 process.wait()
+        for line in self.automatic_transfers():
+            print(f"note: a leader found itself slow: {line}", file=sys.stderr)
+
+    def automatic_transfers(self) -> list[str]:
+        """The log lines of leaders that have given up the leadership because they were slow."""
+        return [line for i in range(self.count) if self.count > 1 and os.path.exists(self.log(i))
+                for line in self.log_lines(i, 0, "leader-(hands-over|steps-down)")]
 
     def command(self, *arguments):
         endpoints = ",".join(self.clients)

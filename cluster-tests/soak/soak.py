@@ -202,6 +202,8 @@ def report_roles(cluster, samples, seconds):
     for role, count in cluster.kills.items():
         if not count:
             yield f"no {role} was killed"
+    for line in cluster.automatic_transfers():
+        yield f"a leader found itself slow: {line}"
 
 
 def finish_features(cluster, lanes):
