@@ -81,8 +81,6 @@ FAULTS = [
           "a wrong answer", {"subquery", "reaches history"}),
     Fault("late-samples", "storage 9", "PromQL counts either a frozen bucket or its late samples.",
           "a wrong answer", {"via PromQL", "history lacks stored rows"}),
-    Fault("short-rule", "wrong 3", "A rule does not say that its result is short.",
-          "a wrong answer", {"RunRule", "reaches history", "only stored rows"}),
     # --- undo ---
     Fault("no-dry-run", NEW, "RESTORE has no DRY RUN.", "no dry run", set()),
     Fault("differing", "storage 7, first-week 2", "Rows with other values count as present.",

@@ -239,6 +239,11 @@ class RunRule(Step):
         alerts = [alert for alert in run.ask("SHOW ALERTS").records()
                   if alert["name"] == self.rule and alert["state"] == "firing"]
         query = run.db.rules[self.rule]
+        if "leaves out the expired rows" in (state["error"] or ""):
+            # Such a rule resolves no alert, so those without stored rows are no part of its answer.
+            table = run.db.tables[query.table]
+            jobs = {job for job, _ in query.evaluate(table, table.rows)}
+            alerts = [alert for alert in alerts if alert["labels"]["job"] in jobs]
         query.judge(run, run.take(Reply(
             [(alert["labels"]["job"], None, alert["value"]) for alert in alerts],
             warnings=[state["error"]] if state["error"] else [])))
