@@ -25,6 +25,7 @@ except ImportError:
 PROGRAMS = take_programs()
 MIB = 1 << 20
 DAY = 86400
+WRITE_ATTEMPTS = 10
 NOW = int(time.time())
 COLUMNS = "time timestamptz NOT NULL, host text NOT NULL, v float8"
 KEYED = f"({COLUMNS}, PRIMARY KEY (time, host))"
@@ -84,9 +85,13 @@ class Case(unittest.TestCase):
 
     def write(self, database, lines):
         """Repeats the request, because the leader may change on a busy machine."""
-        self.nodes.wait("a write", lambda: web.post(
-            self.nodes.https[self.node], "/write", lines,
-            query={"db": database, "precision": "s"}).status == 204)
+        for _ in range(WRITE_ATTEMPTS):
+            response = web.post(self.nodes.https[self.node], "/write", lines,
+                                query={"db": database, "precision": "s"})
+            if response.status < 500:
+                break
+            self.nodes.wait("a healthy cluster", self.nodes.healthy)
+        response.check()
 
     def refusal(self):
         try:
@@ -309,7 +314,8 @@ class Log(Case):
         self.sql("SET CLUSTER SETTING min_wal_size = '32MiB'; "
                  "SET CLUSTER SETTING max_wal_size = '32MiB'")
         self.load()
-        self.nodes.wait("short logs", lambda: self.checkpoint() or all(
+        self.checkpoint()
+        self.nodes.wait("short logs", lambda: all(
             self.log_size(i) <= 48 * MIB for i in range(self.count)))
 
     def test_an_idle_follower_gives_its_log_up_when_its_disk_is_full(self):
