@@ -62,6 +62,7 @@ class TableAudit:
         self.run, self.name, self.table, self.old = run, name, table, old
         self.sources, source_facts = run.sources.get(name, ((), ()))
         self.facts = [table.kind_name, *source_facts]
+        self.facts += ["no expired rows before"] * bool(old and not old.expired())
 
     def ask(self, text):
         return self.run.ask(text, 1)
@@ -162,8 +163,8 @@ class TableAudit:
             state, rows = explain(seen, lineages, [
                 *((state, rows.get(key, [])) for state, rows in candidates if rows is not None),
                 ("complete", ideal)])
-            # A bucket may begin to count the late rows that it lacked.
-            if rows != stored.get(key) or not {row.id for row in ideal} < {row.id for row in rows}:
+            # A bucket may catch up with the stored rows, if it loses no other row by that.
+            if rows != stored.get(key) or {row.id for row in ideal} - {row.id for row in rows}:
                 was_frozen = earlier[0] and key[1] < earlier[0].frozen_until
                 self.judge(noun, key[1] < summary.frozen_until, state, [
                     "old bucket" if key in (old or ()) else "new bucket",

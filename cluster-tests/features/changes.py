@@ -6,6 +6,7 @@ import random
 
 import clients
 from model import ALWAYS, DAY, DAYS, NEVER, ORIGIN, Row, floor, new_id, timestamp
+from run import OFFSET
 from step import JOBS, SLOT, SLOTS_PER_DAY, Step, step
 
 SITES = ["north", "south"]
@@ -20,7 +21,7 @@ def explain_reach(run, name, start, end):
         if start < summary.frozen_until:
             run.told([summary_name.split("@")[0]], "still count|not counted in|samples are deleted")
         if getattr(summary, "has_offset", False) and end > summary.frozen_until:
-            run.told([summary_name], "start_offset|old buckets")
+            run.told([summary_name], OFFSET)
 
 
 def is_large(before, after):
@@ -254,7 +255,7 @@ class Delete(Step):
         for holder in (table, *table.summaries()):
             if not any(holder is keeper for keeper in keepers):
                 holder.rows = [row for row in holder.rows if not selects(row)]
-        run.facts.update(["no stored row"] * (not times),
+        run.facts.update(["no stored row"] * (not times), ["purge"] * is_purge,
                          ["by value"] * bool(where.job and not table.kind.has_tags))
         run.note(table, self.via, "purge" if is_purge else "delete")
         explain_reach(run, self.table, *(Where() if where.also else where).times())
@@ -322,7 +323,7 @@ class Update(Step):
         if self.field == "site":
             table.sites |= {row.job: self.value for row in table.rows + table.expired()
                             if selects(row)}
-            run.told(table.views, "start_offset")
+            run.told(table.views, OFFSET)
             return
         if self.field == "job":
             table.sites[self.value] = table.sites.get(self.where.job)
@@ -399,6 +400,7 @@ def follow_expiry(run, name, earliest, latest):
     stored = [time for time, in run.ask(f"SELECT time FROM {name}").rows]
     end = max(earliest, min(latest, min(stored, default=ALWAYS)))
     table.rows = [row for row in table.rows if row.time >= end]
+    run.facts.add("purge")
     run.note(table, "purge")
 
 

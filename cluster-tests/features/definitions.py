@@ -369,9 +369,10 @@ class CreateView(Step):
         return cls(dice.table(), dice.view(width), width, dice.column(db), dice.chance(0.35))
 
     def fits(self, db):
+        """A hypertable without tags and rows would take the view's groups as its tags."""
         table = db.tables.get(self.table)
         return (table and table.kind.is_by_time and self.column in table.columns
-                and not db.owner_of(self.view))
+                and (table.kind.has_tags or table.rows) and not db.owner_of(self.view))
 
     def play(self, run):
         table = run.db.tables[self.table]

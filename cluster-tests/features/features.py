@@ -54,8 +54,8 @@ def parse_arguments():
     modes("--mixed", nargs="?", const=RELEASE, metavar="PROGRAMS",
           help=f"run one node with these programs, or {RELEASE}, and compare only the states")
     arguments = parser.parse_args()
-    if arguments.mixed and arguments.nodes == 1 or arguments.prove and arguments.jobs > 1:
-        parser.error("--mixed needs three nodes, and --prove one job")
+    if arguments.mixed and arguments.nodes == 1:
+        parser.error("--mixed needs three nodes")
     return arguments
 
 
@@ -159,6 +159,7 @@ class Test:
         for name in sorted(played.met_alone & set(self.unproved)) if self.arguments.prove else ():
             played, finding = self.check(steps_of, [name], seed)
             if finding and self.unproved[name].excuses(finding):
+                self.totals.counts[f"proofs of {name}"] += 1
                 print(f"# PROVED: {name} ({self.unproved.pop(name).case}) fails seed {seed}",
                       self.shrunk(played, finding, [name], seed), sep="\n", flush=True)
 
@@ -172,9 +173,6 @@ def play_share(arguments, seeds, old):
             if test.totals.counts["failed"] or time.monotonic() > deadline or (
                     arguments.prove and not test.unproved):
                 break
-    if arguments.prove and test.unproved:
-        test.totals.counts["failed"] += 1
-        print(f"FAILED: no seed has proved {', '.join(test.unproved)}")
     return test.totals
 
 
@@ -198,6 +196,9 @@ def main():
     if totals.counts["failed"]:
         return 1
     summarize(totals)
+    if arguments.prove and (names := [n for n in NAMES if not totals.counts[f"proofs of {n}"]]):
+        print(f"FAILED: no seed has proved {', '.join(names)}")
+        return 1
     if arguments.all_pairs and (missing := pairs.missing(totals.pairs)):
         print(f"FAILED: these features have never met: {missing}")
         return 1

@@ -161,7 +161,9 @@ class Query(Step):
                        *["only stored rows"] * equals(self.evaluate(table, table.rows)))
 
     def judge_warning(self, run, table, reply, has_stored_rows):
-        if "leaves out the expired rows" in reply.warnings[0] and not has_stored_rows:
+        # A rule with a short result resolves no alert.
+        if "leaves out the expired rows" in reply.warnings[0] and not (
+                has_stored_rows or "RunRule" in run.facts):
             run.report("a wrong answer", f"{reply.rows} is not that of the stored rows", "warned")
         needed = {table.columns[self.column].lineage} if self.column else set()
         needed |= {"job"} if self.by_job or self.where.job else set()

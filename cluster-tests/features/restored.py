@@ -115,8 +115,9 @@ def merged(source, live, taken_views):
         return None
     outcome = Outcome(table, source := translated(source, matches), new_columns=new_columns)
     if source.history:
+        excepted = frozenset(matches[c].lineage for c in source.history.excepted if c in matches)
         table.history = table.history or History(live.rows, source.history.width,
-                                                 levels=source.history.levels)
+                                                 levels=source.history.levels, excepted=excepted)
         table.history.announced |= {matches[c].lineage if c in matches else c
                                     for c in source.history.announced}
     for name, view in source.views.items():

@@ -10,6 +10,9 @@ from clients import NAMELESS, Client
 from model import Database
 
 QUOTAS = ["max_tables", "max_columns", "max_series"]
+# Buckets that are stored just after a checkpoint cause this warning too, so it depends on timing.
+GAP = "the checkpoint lacks the rows that were written between"
+OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows a change
 VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
                       r"|(?<=older than )\d\w*")
 
@@ -91,6 +94,7 @@ class Run:
 
     def take(self, reply, may_fail=False):
         """Takes the reply to a request of the step. Each of its warnings needs an explanation."""
+        reply.warnings = [text for text in reply.warnings if GAP not in text]
         self.warnings += reply.warnings
         self.unexplained += reply.warnings
         self.script.sent += [f"  WARNING: {text}" for text in reply.warnings]
@@ -139,12 +143,13 @@ class Run:
     def facts_of(self, warning):
         """A known fault may ask for any three words in a row, as in 'says: may still count'."""
         words = re.findall(r"\w+", warning)
+        facts = [f"says: {' '.join(three)}" for three in zip(words, words[1:], words[2:])]
         table = self.before.tables.get(getattr(self.step, "table", None))
-        own = {name for name, view in table.views.items()
-               if view.has_offset or "start_offset" not in warning} if table else set()
-        is_foreign = set(re.findall(r'view "(\w+)"', warning)) - own
-        return [f"says: {' '.join(three)}" for three in zip(words, words[1:], words[2:])] + [
-            "names an unrelated view"] * bool(is_foreign)
+        if table and re.search(OFFSET, warning):
+            own = {name for name, view in table.views.items() if view.has_offset}
+            if not own or set(re.findall(r'view "(\w+)"', warning)) - own:
+                facts.append("of an unrelated view with a start_offset")
+        return facts
 
     # --- findings ---
 

@@ -22,15 +22,17 @@ MISTAKES = [changes.Delete, changes.Delete, changes.Update, changes.Truncate, ch
             changes.Expire, definitions.Drop, definitions.Drop, definitions.DropColumn,
             definitions.DropHistory, definitions.Keep, definitions.Convert,
             definitions.DropDatabase]
-ALTERATIONS = [definitions.Rename, definitions.RenameColumn, definitions.AddColumn,
-               definitions.Convert, definitions.Create, definitions.Keep, changes.Write,
-               changes.Write, changes.Delete, changes.Update, changes.DropChunks]
+RESHAPES = [definitions.Rename, definitions.RenameColumn, definitions.AddColumn,
+            definitions.Convert]
+ALTERATIONS = [*RESHAPES, definitions.Create, definitions.Keep, changes.Write, changes.Write,
+               changes.Delete, changes.Update, changes.DropChunks]
 CHANGES = [changes.Write, changes.Delete, changes.Update, changes.Race, definitions.Convert]
 UPKEEP = [upkeep.Retire, upkeep.Cool, upkeep.Quota]
 READS = [reads.Query] * 6 + [reads.RunRule]
 # Steps that are drawn one by one would rarely form these sequences. Each list gives one step.
 PLOTS = [[[undo.Save], MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
          [MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
+         [[undo.Save], [changes.Delete, changes.Truncate], RESHAPES, RESHAPES, [undo.Restore]],
          [MISTAKES, UPKEEP, [undo.Restore]],
          [MISTAKES, [definitions.Drop, *MISTAKES], [undo.Restore]],
          [[definitions.Drop], [definitions.Create], [definitions.Keep, definitions.CreateView],

@@ -67,6 +67,7 @@ class Dice(random.Random):
         self.levels = self.choice([("1h",), ("1h",), ("1h", "1d"), ("1d",)])
         self.kinds = {}  # the last kind of each name
         self.saved = []  # the labels of restore points and backups
+        self.unused = None  # the last of them, until a RESTORE has named it
         self.count = 0
 
     def chance(self, share):

@@ -2,13 +2,15 @@
 """RESTORE and its rule: after a success, everything that the source has is back, or the result says
 what is not. Where it could store wrong rows, it changes nothing and names the safe statement."""
 
+import itertools
+import math
 import os
 import re
 
 import restored
 from changes import Delete, DropChunks, Expire, Truncate, Write
 from definitions import Drop, begin_history
-from run import QUOTAS, Astray, index_of
+from run import GAP, QUOTAS, Astray, index_of
 from step import Step, step
 
 REFUSALS = ("55000", "42804", "42P07")
@@ -27,6 +29,7 @@ class Save(Step):
     @classmethod
     def draw(cls, dice, db):
         dice.saved.append(f"s{dice.number()}")
+        dice.unused = dice.saved[-1]
         return cls(dice.saved[-1], dice.chance(0.4))
 
     def fits(self, db):
@@ -88,7 +91,8 @@ class Restore(Step):
 
     @classmethod
     def draw(cls, dice, db):
-        label = dice.choice(dice.saved[-3:]) if dice.saved and dice.chance(0.4) else None
+        label = dice.maybe(0.25, dice.choice(dice.saved or [None]))
+        label, dice.unused = dice.unused or label, None
         if dice.chance(0.2):
             return cls(None, label)
         return cls(dice.table(), label, dice.maybe(0.15, f"copy{dice.number()}"))
@@ -107,22 +111,25 @@ class Restore(Step):
         text = (f"RESTORE TABLE {self.table}" if self.table else f"RESTORE DATABASE {run.name}"
                 ) + f" AS {self.new}" * bool(self.new) + clause
         run.facts |= {"from a backup"} if "BACKUP" in clause else set()
+        has_checkpoint = self.check_checkpoints(run)
         prediction = run.client.sql(f"{text} DRY RUN")
         reply = run.sql(text, QUOTAS, may_fail=True)
         if prediction.error.startswith("42601"):
             run.script.sent.remove(f"{text} DRY RUN")
             run.report("no dry run", prediction.error)
-        elif "repeated at a quota" not in run.facts and any(
-                getattr(prediction, part) != getattr(reply, part)
-                for part in ("rows", "warnings", "error")):
+        elif "repeated at a quota" not in run.facts and (
+                (prediction.rows, prediction.error) != (reply.rows, reply.error)
+                or [text for text in prediction.warnings if GAP not in text] != reply.warnings):
             run.report("a wrong dry run", f"{prediction} before {reply}")
         if found := re.search(r"from checkpoint (\d+)", " ".join(reply.notices)):
             position = position if self.label else max(
                 i for i, entry in enumerate(run.journal) if entry.index < int(found[1]))
-        if position is None:
-            self.judge_lack_of_source(run, reply)
-        else:
+        if position is not None:
             Judge(run, self, reply, position).judge()
+        elif not reply.error.startswith(NO_CHECKPOINT):
+            run.fail("an error", reply.error or "RESTORE names no source", reply.error[:5])
+        elif has_checkpoint:
+            run.report("a kept checkpoint is not found", reply.error)
         if not reply.error:
             again = run.client.sql(text)
             if any(record["restored"] or record["created"] for record in again.records()) and (
@@ -130,17 +137,22 @@ class Restore(Step):
                     == re.findall(r"from checkpoint \d+", " ".join(reply.notices))):
                 run.fail("a second run restores more", again.rows)
 
-    def judge_lack_of_source(self, run, reply):
-        if not reply.error.startswith(NO_CHECKPOINT):
-            run.fail("an error", reply.error or "RESTORE names no source", reply.error[:5])
-        for name in [self.table] if self.table else {
-                name for entry in run.journal for name in entry.before.tables}:
-            lineages = [run.db.tables[name].lineage] if name in run.db.tables else []
-            for entry, before, after in changes_of(run.journal, name, lineages):
-                if has_lost(before, after) and entry.step.needs_checkpoint(before, after):
-                    run.report("no checkpoint", f"for {entry.step}",
-                               "with tags" if before.kind.has_tags else "without tags",
-                               *(f"after {fact}" for fact in entry.step.facts()))
+    def check_checkpoints(self, run):
+        """Each large loss of the table must have kept one. Returns whether any has."""
+        kept = [record["id"] for record in run.ask("SHOW CHECKPOINTS").records()
+                if f"{run.name}." in (record["relations"] or "")]
+        ends = dict(itertools.pairwise([*(entry.index for entry in run.journal), math.inf]))
+        live, has_any = run.db.tables.get(self.table), False
+        for entry, before, after in changes_of(run.journal, self.table, [live and live.lineage]):
+            if not (has_lost(before, after) and entry.step.needs_checkpoint(before, after)):
+                continue
+            if any(entry.index < index <= ends[entry.index] for index in kept):
+                has_any |= entry.before.tables.get(self.table) is before
+            else:
+                run.report("no checkpoint", f"for {entry.step}",
+                           "with tags" if before.kind.has_tags else "without tags",
+                           *(f"after {fact}" for fact in entry.step.facts()))
+        return has_any
 
     def needs_checkpoint(self, before, after):
         return False
@@ -167,6 +179,8 @@ class Judge:
     def judge(self):
         run, error, pairs = self.run, self.reply.error, self.pairs()
         names = [name for name, _ in pairs]
+        if re.search(r'_key\d*" already exists', " ".join([error, *self.reply.warnings])):
+            raise Astray("a renamed table has the name of the key, and the model has no such names")
         if not pairs and error.startswith(NO_RELATION):
             return
         for name, source in pairs:
@@ -212,7 +226,8 @@ class Judge:
     def judge_refusal(self, name, source, facts):
         """The audit checks that nothing has changed."""
         error = self.reply.error
-        self.run.sources[name] = [], facts | {"refused"}
+        self.run.sources[name] = [], facts | {"refused"} | {
+            fact for warning in self.reply.warnings for fact in self.run.facts_of(warning)}
         changes = self.changes_since(name, source)
         others = [entry.step for entry, before, after in changes
                   if not isinstance(entry.step, Write) or has_lost(before, after)]
@@ -240,7 +255,8 @@ class Judge:
                 table.history or table.has_own_keep):
             begin_history(run, table, run.db.levels)
         run.sources[name] = [outcome.source, *self.later_sources(name, source, table)], facts
-        if live and live.has_sites != source.has_sites:
+        if live and (live.has_sites, live.kind.constants) != (
+                source.has_sites, source.kind.constants):
             raise Astray("the model has no table with the fields of two kinds")
         run.note(table, "RESTORE")
         self.judge_counts(name, outcome, facts)
@@ -280,9 +296,6 @@ class Judge:
             run.told([name], "back, with nulls")
         if table.kind_name == "metrics":
             run.told(table.views, "PromQL cannot read")
-        if sum(t.kind.duplicates == "fail" for t in run.db.tables.values()) > 1 and run.told(
-                words="cannot restore constraint .* already exists"):
-            raise Astray("the model has no table that lacks the key of its kind")
         run.told(taken, "cannot restore|another query")
         run.told([view for view, old in outcome.source.views.items() if view in table.views and (
             table.views[view].column != old.column or "renamed column" in run.sources[name][1])],
