@@ -182,11 +182,12 @@ static void note_name(struct cli *cli, const struct rule_source *f)
     } else if (strchr(f->name, '/') != NULL && flag_text(cli->flags, "name") == NULL) {
         cli_note(cli, "%s has the name '%s'", f->path, f->name);
     }
-    if (f->twin != NULL) {
-        cli_note(cli,
-                 "WARNING: rules of %s also run in the stored file '%s'; if that is an older copy, "
-                 "remove it with DROP RULES",
-                 f->path, f->twin);
+    if (f->twin.size > 0) {
+        cli_note(
+            cli,
+            "WARNING: rules of %s also run in the stored file '%.*s'; if that is an older copy, "
+            "remove it with DROP RULES",
+            f->path, (int)f->twin.size, (const char *)f->twin.data);
     }
 }
 

@@ -220,14 +220,38 @@ static void adopt_stored_name(struct rule_sources *s, struct rule_source *f)
             continue;
         }
         if (end <= own || (o.shares_rule && count_heirs(s, end) == 1)) {
-            bool doubles = chosen != NULL && rule_sources_compare(s, &f->file, chosen).shares_rule;
-            f->twin = doubles ? chosen : f->twin;
             chosen = end;
-        } else if (o.shares_rule) {
-            f->twin = end;
         }
     }
     f->name = chosen != NULL ? chosen : own;
+}
+
+static bool is_loaded(const struct rule_sources *s, struct bytes name)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (bytes_equal(bytes_str(s->items[i].name), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The stored file may have any name, because links and the working directory change a path. */
+static struct bytes find_twin(const struct rule_sources *s, const struct rule_file *f)
+{
+    for (struct cursor in = cursor_of(buf_bytes(&s->stored)); in.size > 0;) {
+        struct bytes file = cursor_blob(&in);
+        struct bytes group = cursor_blob(&in);
+        struct bytes rule = cursor_blob(&in);
+        for (struct cursor own = cursor_of(buf_bytes(&f->rules)); own.size > 0;) {
+            bool is_of_group = bytes_equal(cursor_blob(&own), group);
+            if (bytes_equal(cursor_blob(&own), rule) && is_of_group && file.size > 0 &&
+                !is_loaded(s, file)) {
+                return file;
+            }
+        }
+    }
+    return bytes_str("");
 }
 
 void rule_sources_choose_names(struct rule_sources *s)
@@ -239,6 +263,7 @@ void rule_sources_choose_names(struct rule_sources *s)
     }
     for (size_t i = 0; i < s->count; i++) {
         CHECK(count_named(s, s->items[i].name) == 1);
+        s->items[i].twin = find_twin(s, &s->items[i].file);
     }
 }
 

@@ -14,10 +14,10 @@
 enum { RULE_SOURCES_MAX = 2000, RULE_SOURCES_DEPTH_MAX = 16 };
 
 struct rule_source {
-    char *path;       /* as the user would write it */
-    char *full_path;  /* absolute, without . and .. */
-    const char *name; /* points into 'full_path', unless the caller replaces it */
-    const char *twin; /* another stored name of what seems to be this file, or NULL */
+    char *path;        /* as the user would write it */
+    char *full_path;   /* absolute, without . and .. */
+    const char *name;  /* points into 'full_path', unless the caller replaces it */
+    struct bytes twin; /* another stored file with one of its rules, or empty */
     struct rule_file file;
 };
 

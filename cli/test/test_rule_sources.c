@@ -23,8 +23,8 @@ static void expect_names(const char *const *paths, const char *const *stored, co
     }
     rule_sources_choose_names(&s);
     for (const struct rule_source *f = s.items; f < s.items + s.count; f++) {
-        buf_printf(&text, "%s%s%s ", f->name, f->twin != NULL ? "=" : "",
-                   f->twin != NULL ? f->twin : "");
+        buf_printf(&text, "%s%s%.*s ", f->name, f->twin.size > 0 ? "=" : "", (int)f->twin.size,
+                   (const char *)f->twin.data);
     }
     buf_put_u8(&text, 0);
     EXPECT_STR((const char *)text.data, names);
@@ -52,4 +52,5 @@ TEST(rule_sources, a_second_copy_is_pointed_out)
 {
     expect_names(PATHS("a/r"), PATHS("ar", "aa/r"), "a/r=r ");
     expect_names(PATHS("a/r", "ab/r"), PATHS("ar"), "a/r=r ab/r=r ");
+    expect_names(PATHS("a/r"), PATHS("alink/r", "bs"), "r=link/r ");
 }

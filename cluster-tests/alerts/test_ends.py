@@ -77,7 +77,7 @@ class Results(AlertCase):
         self.assertEqual(self.api("alerts").json()["warnings"], warnings)
         self.assertEqual(rules(exclude_alerts="true", **{"match[]": '{team=~"b|c", host=""}'}),
                          (None, {"b": ("firing", False), "c": ("firing", False)}))
-        for query in ({"exclude_alerts": "perhaps"}, {"match[]": "{"}):
+        for query in ({"exclude_alerts": "perhaps"}, {"match[]": "{"}, {"type": "alerting"}):
             self.assertEqual(self.api(**query).status, 400, query)
 
     def test_an_alert_does_not_resolve_because_its_rows_have_expired(self):
@@ -170,6 +170,33 @@ class Results(AlertCase):
             f"SELECT * FROM promql('timestamp(seen) > {switch + 0.5}')"))
         self.assertEqual(self.sql("SELECT value FROM promql('min_over_time(seen[1h])')"),
                          [{"value": "2"}])
+
+    def test_a_rule_that_moves_to_another_group_or_file_ends_no_alert(self):
+        def load(file, group, value=1):
+            self.sql(f"CREATE OR REPLACE RULES {file} (GROUP {group} EVERY 100ms "
+                     f"(ALERT a NOTIFY chat AS PROMQL 'vector({value}) > 0'))")
+            self.assertNotIn("removed", self.notices)
+
+        def last_statuses():
+            return {body["groupKey"]: body["status"] for body in list(self.chat.bodies)}
+
+        self.start()
+        load("f", "g")
+        self.message("a")
+        for value in (1, 2):
+            load("f", "renamed", value)
+            self.shown("SHOW ALERTS", state="firing", value=str(value))
+        self.assertEqual(len(self.chat.alerts("a")), 1)
+        load("copy", "g")
+        self.wait("both groups", lambda: len(last_statuses()) == 2)
+        self.sql("DROP RULES f")
+        self.shown("SHOW ALERTS", state="resolved")
+        self.sql("CREATE ALERT later NOTIFY chat AS SELECT 1 AS value")
+        self.message("later")
+        self.assertEqual(self.chat.alerts("a", "resolved"), [])
+        self.sql("DROP ALERT later")
+        load("copy", "g", 0)
+        self.wait("the end of all groups", lambda: set(last_statuses().values()) == {"resolved"})
 
     def test_slow_rules_delay_no_other_database(self):
         self.start()

@@ -14,6 +14,7 @@ import unittest
 from alert_case import HOT, PROGRAMS, AlertCase, seconds_of
 from harness import FULL, SqlCluster
 from harness.clock_cluster import ClockCluster
+from harness.receiver import Receiver
 
 DEVICES = 50
 
@@ -78,6 +79,28 @@ class Failover(AlertCase):
         for device in range(1, DEVICES + 1):
             self.assertEqual([a["status"] for a in self.chat.alerts("hot", device=str(device))],
                              ["firing", "resolved"] * (rounds // 2))
+
+    def test_a_leader_that_was_frozen_repeats_no_alert_that_has_ended(self):
+        def ends():
+            return [a["endsAt"] for body in list(manager.bodies) for a in body]
+
+        manager = self.enterContext(Receiver())
+        self.start(3, f"--alertmanager=ops={manager.url}")
+        self.put("a", 90)
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY ops {HOT}")
+        self.wait("a repeat", lambda: len(ends()) > 1)
+        old = self.depose(signal.SIGSTOP)
+        frozen = time.time()
+        self.put("a", 0)
+        self.wait("the end", lambda: seconds_of(ends()[-1]) < time.time())
+        self.wait("a freeze that counts as an outage", lambda: time.time() > frozen + 2)
+        thawed, known = time.time(), len(ends())
+        self.nodes.processes[old].send_signal(signal.SIGCONT)
+        self.wait("a healthy cluster", self.nodes.healthy)
+        count = len(ends())
+        self.wait("a repeat of the end", lambda: len(ends()) > count)
+        # A firing alert is valid for four minutes from its request.
+        self.assertLess(max(map(seconds_of, ends()[known:])), thawed + 239)
 
 
 class Nodes(AlertCase):

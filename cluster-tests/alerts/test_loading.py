@@ -45,7 +45,7 @@ class Loading(AlertCase):
 
     def test_each_removed_rule_is_named(self):
         self.write("pg/rules.yml", alerts("pg", "Down", "Slow", "Slow"))
-        self.write("redis/rules.yml", alerts("redis", "Down"))
+        self.write("redis/rules.yml", group("redis", "{alert: Down, expr: redis_up}"))
         self.assertNotIn("removed", self.load("pg/rules.yml"))
         self.assertEqual(self.load("redis/rules.yml", "--dry-run").count("would be removed"), 3)
         self.write("pg/rules.yml", group("pg", "{alert: Down, expr: up, labels: {a: b}}",
@@ -85,6 +85,12 @@ class Loading(AlertCase):
             self.assertIn(f"has the name '{name}/x.yaml'", self.load(name))
         self.assertEqual(len(self.stored()), 4)
         self.load("all", "--name=x", code=2)
+
+    def test_a_copy_under_another_path_is_pointed_out(self):
+        self.write("v1/a.yml", alerts("g", "A"))
+        (self.folder / "current").symlink_to("v1")
+        self.assertNotIn("WARNING", self.load("current"))
+        self.assertIn("also run in the stored file 'current/a.yml'", self.load("v1"))
 
     def test_a_mistake_in_one_file_loads_none(self):
         self.write("d/a.yml", alerts("g", "A"))

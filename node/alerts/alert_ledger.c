@@ -445,12 +445,22 @@ static int compare_labels(const void *first, const void *second)
                          (*(struct alert *const *)second)->labels);
 }
 
-static void supersede(struct alert_ledger *l, struct alert *ended, const struct alert *firing)
+/* 'was_held' has the URLs from which the end has been held back so far. If its own source fires
+ * again, the new alert will close the group there. */
+static void supersede(struct alert_ledger *l, struct alert *ended, const struct alert *firing,
+                      uint32_t was_held)
 {
+    bool is_own = ended->source == firing->source;
     ended->superseded_urls |= firing->urls;
-    for (size_t i = 0; ended->source != firing->source && i < l->receivers->count; i++) {
-        if (!l->receivers->urls[i].is_webhook && (ended->urls & firing->urls & 1U << i) != 0 &&
-            ended->deliveries[i].phase != ALERT_RESOLVED) {
+    for (size_t i = 0; i < l->receivers->count; i++) {
+        uint32_t url = 1U << i;
+        if ((ended->urls & firing->urls & url) == 0 ||
+            ended->deliveries[i].phase == ALERT_RESOLVED) {
+            continue;
+        }
+        if (!is_own && l->receivers->urls[i].is_webhook) {
+            ended->held_urls |= url;
+        } else if (!is_own || (was_held & url) != 0) {
             ended->deliveries[i].phase = ALERT_RESOLVED;
             mark_changed(l, ended);
         }
@@ -472,15 +482,16 @@ void alert_ledger_supersede(struct alert_ledger *l)
             firing.items[firing.count++] = a;
         }
     }
-    if (firing.count == 0) {
-        return;
+    if (firing.count > 0) {
+        qsort((void *)firing.items, firing.count, sizeof(void *), compare_labels);
     }
-    qsort((void *)firing.items, firing.count, sizeof(void *), compare_labels);
     for (struct alert *a = TAILQ_FIRST(&l->alerts); a != NULL; a = TAILQ_NEXT(a, entry)) {
+        uint32_t was_held = a->held_urls;
+        a->held_urls = 0;
         for (size_t i = a->phase == ALERT_RESOLVED ? place_of(&firing, a->labels) : firing.count;
              i < firing.count && bytes_equal(firing.items[i]->labels, a->labels); i++) {
             if (firing.items[i]->origin.id == a->origin.id) {
-                supersede(l, a, firing.items[i]);
+                supersede(l, a, firing.items[i], was_held);
             }
         }
     }
@@ -504,6 +515,9 @@ static void remove_resolved(struct alert_ledger *l, bool delivered, int64_t now_
         if (a->phase != ALERT_RESOLVED || alert_is_delivered(l, a) != delivered) {
             continue;
         }
+        if (a->held_urls != 0 && !delivered) {
+            a->missing_ms = now_ms; /* the time for its delivery has not begun */
+        }
         bool is_over =
             delivered ? !repeats_any_end(l, a, now_ms) : now_ms - a->missing_ms > ALERT_RETRY_MS;
         if (is_over || l->resolved_size > ALERTS_RESOLVED_SIZE_MAX) {
@@ -516,6 +530,7 @@ static void remove_resolved(struct alert_ledger *l, bool delivered, int64_t now_
 /* The delivered ones go first, so that their repeats take no other's place. */
 void alert_ledger_sweep(struct alert_ledger *l, int64_t now_ms)
 {
+    alert_ledger_supersede(l);
     remove_resolved(l, true, now_ms);
     remove_resolved(l, false, now_ms);
 }

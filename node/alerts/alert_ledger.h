@@ -65,6 +65,7 @@ struct alert {
     char *receivers;
     uint32_t urls;                      /* a bit for each URL that gets it */
     uint32_t superseded_urls;           /* those that have got a firing alert with its labels */
+    uint32_t held_urls;                 /* webhooks at which another source still fires them */
     bool lacks_receiver;                /* this node has no URL for one of the receivers */
     struct alert_delivery deliveries[]; /* one for each URL of the node */
 };
@@ -141,7 +142,8 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
                          const struct alert_source *source, const struct sightings *seen,
                          int64_t now_ms);
 /* An Alertmanager knows an alert only by its labels. So this stops the repeats of an end whose
- * labels fire again. If they fire for another source, the end is not sent to it at all. */
+ * labels fire again. If they fire for another source, the end is not sent to it at all. A webhook
+ * may also track the group, so it gets that end when the other source's alert has ended too. */
 void alert_ledger_supersede(struct alert_ledger *l);
 /* Removes the resolved alerts that need no further message, are too old, or are too many. */
 void alert_ledger_sweep(struct alert_ledger *l, int64_t now_ms);

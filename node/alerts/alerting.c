@@ -37,6 +37,7 @@ static void watch_outages(struct alerting *a, const struct member_status *status
         /* If the node still has its rules, the process was frozen. */
         int64_t outage_ms = outage_watch_note_service(&a->outages, a->monotonic_ms, a->now_ms);
         if (outage_ms > 0) {
+            a->rules.freeze_count++;
             rule_states_wait(a, a->now_ms - outage_ms, outage_ms);
         }
     }

@@ -42,6 +42,9 @@ struct rule_states {
     struct alert_ledger ledger;
     uint64_t run_count;
     bool has_recorded; /* since the last heartbeat */
+    /* Another node may have taken over during a freeze. So nothing is sent until a read of the
+     * store has followed the last one, which makes these equal. */
+    uint64_t freeze_count, checked_freeze_count;
 };
 
 struct alerting {

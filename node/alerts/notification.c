@@ -16,12 +16,19 @@ enum {
     TEXT_LINES_MAX = 20,
 };
 
+/* Returns the phase up to which the URL may be told. */
+static enum alert_phase released_to(const struct alert *a, size_t url)
+{
+    return (a->held_urls & 1U << url) != 0 && a->released > ALERT_FIRING ? ALERT_FIRING
+                                                                         : a->released;
+}
+
 /* Returns the phase that the URL knows and may hear again, or ALERT_PENDING for none. */
 static enum alert_phase known_phase(const struct alert_ledger *l, const struct alert *a, size_t url,
                                     int64_t now_ms)
 {
     enum alert_phase phase = a->deliveries[url].phase;
-    return (a->urls & 1U << url) != 0 && phase >= a->released &&
+    return (a->urls & 1U << url) != 0 && phase >= released_to(a, url) &&
                    (phase == ALERT_FIRING || alert_repeats_end(l, a, url, now_ms))
                ? phase
                : ALERT_PENDING;
@@ -34,7 +41,7 @@ static enum alert_phase due_phase(const struct alert_ledger *l, const struct ale
     const struct alert_delivery *d = &a->deliveries[url];
     int64_t repeat_ms =
         l->receivers->urls[url].is_webhook ? WEBHOOK_REPEAT_MS : ALERTMANAGER_REPEAT_MS / l->speed;
-    if ((a->urls & 1U << url) != 0 && d->phase < a->released) {
+    if ((a->urls & 1U << url) != 0 && d->phase < released_to(a, url)) {
         return d->phase == ALERT_PENDING ? ALERT_FIRING : ALERT_RESOLVED;
     }
     bool repeats = now_ms - d->time_ms >= repeat_ms || d->time_ms - now_ms >= repeat_ms;

@@ -16,6 +16,7 @@ struct listing {
     struct rule_list rules;
     struct sql_list runs, alerts; /* struct report_row */
     struct sql_list selectors;    /* of match[]: a list of matchers each */
+    struct bytes type;            /* empty: both kinds of rule */
     bool excludes_alerts;
     bool is_short; /* the leader's report was too long */
 };
@@ -149,7 +150,7 @@ static bool is_wanted(const struct listing *l, const struct rule *r)
         is_selected = matches(*(const struct sql_list *)l->selectors.items[i], r);
     }
     return is_selected && !r->is_continuous &&
-           allows(call, "type", r->records ? "record" : "alert") &&
+           (l->type.size == 0 || ascii_is_word(l->type, r->records ? "record" : "alert")) &&
            allows(call, "rule_name[]", r->name) && allows(call, "rule_group[]", r->group) &&
            allows(call, "file[]", r->file);
 }
@@ -164,6 +165,12 @@ static void read_parameters(struct sql_execution *x, struct listing *l)
         !ascii_is_word(word, "0")) {
         promql_fail(x->context, SQLSTATE_SYNTAX_ERROR,
                     "invalid parameter \"exclude_alerts\": it must be true or false");
+    }
+    text = sql_language_parameter(l->call, "type");
+    l->type = bytes_str(text != NULL ? text : "");
+    if (l->type.size > 0 && !ascii_is_word(l->type, "alert") && !ascii_is_word(l->type, "record")) {
+        promql_fail(x->context, SQLSTATE_SYNTAX_ERROR,
+                    "invalid parameter \"type\": it must be alert or record");
     }
     for (size_t i = 0; i < l->call->parameter_count; i++) {
         if (strcmp(l->call->parameters[i].name, "match[]") == 0) {

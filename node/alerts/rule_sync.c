@@ -15,7 +15,7 @@ enum { RECORDING_BEAT_MS = 5 * 1000 };
 
 /* What one task is given, and what it finds. */
 struct round {
-    uint64_t generation;
+    uint64_t generation, freeze_count;
     bool loads, commits;
     int64_t beat_ms;
     struct alert_batch batch; /* only the loop uses it */
@@ -141,6 +141,7 @@ static void take_reads(struct rule_sync *s)
     struct round *r = &s->round;
     struct rule_store_mark mark = r->marks[STORE_ALERTS];
     s->has_beat = mark.beat_ms != 0;
+    a->rules.checked_freeze_count = r->freeze_count;
     if (r->has_rules) {
         s->rules_serial = r->marks[STORE_RULES].serial;
         s->applied_index = 0; /* the next round looks for orphans among these rules */
@@ -226,7 +227,8 @@ static void start_if_due(struct rule_sync *s)
     bool beats =
         runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms - advance_ms);
     bool commits = a->rules.is_loaded && (beats || !TAILQ_EMPTY(&a->rules.ledger.changes));
-    bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0;
+    bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0 ||
+                 a->rules.freeze_count != a->rules.checked_freeze_count;
     bool is_due = (commits && s->failure_count == 0) || (polls && a->monotonic_ms >= s->poll_ms);
     if (!is_due || !find_orphans(s)) {
         return;
@@ -234,6 +236,7 @@ static void start_if_due(struct rule_sync *s)
     s->poll_ms = a->monotonic_ms + POLL_MS;
     s->applied_index = index;
     r->generation = a->rules.generation;
+    r->freeze_count = a->rules.freeze_count;
     r->loads = !a->rules.is_loaded;
     r->commits = commits;
     a->rules.has_recorded &= !commits;

@@ -232,6 +232,9 @@ void sender_advance(struct sender *s)
     }
     for (size_t i = 0; i < SQL_COUNT(ledgers); i++) {
         struct alert_ledger *l = ledgers[++s->turn % SQL_COUNT(ledgers)];
+        if (l == &a->rules.ledger && a->rules.freeze_count != a->rules.checked_freeze_count) {
+            continue;
+        }
         notification_choose(l, s->post.url, s->turn, a->now_ms, &s->batch);
         if (s->batch.count > 0) {
             start_request(s, l);

@@ -118,6 +118,16 @@ void rule_list_add(struct rule_list *l, struct rule *r)
     l->items[l->count++] = r;
 }
 
+const struct rule *rule_list_find(const struct rule_list *l, uint64_t id)
+{
+    for (size_t i = 0; i < l->count; i++) {
+        if (l->items[i]->id == id) {
+            return l->items[i];
+        }
+    }
+    return NULL;
+}
+
 static int compare(const void *first, const void *second)
 {
     const struct rule *a = *(struct rule *const *)first;

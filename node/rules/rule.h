@@ -69,7 +69,8 @@ int64_t rule_sample_ms(const struct rule *r, int64_t run_ms);
 /* Returns how many alerts the rule may have. */
 size_t rule_alerts_max(const struct rule *r);
 
-void rule_list_add(struct rule_list *l, struct rule *r); /* takes the reference */
+void rule_list_add(struct rule_list *l, struct rule *r);                   /* takes the reference */
+const struct rule *rule_list_find(const struct rule_list *l, uint64_t id); /* or NULL */
 /* Sorts by database, file and position, so that the rules of a group are adjacent. */
 void rule_list_sort(struct rule_list *l);
 void rule_list_deinit(struct rule_list *l);

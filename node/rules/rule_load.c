@@ -97,6 +97,49 @@ void rule_load_check(struct sql_execution *x, const struct rule_query *q, bool i
     }
 }
 
+static struct rule *copy_with_id(const struct rule *r, uint64_t id)
+{
+    struct rule changed = *r;
+    struct buf data = {0};
+    changed.id = id;
+    rule_encode(&changed, &data);
+    struct rule *copy = rule_decode(buf_bytes(&data));
+    CHECK(copy != NULL);
+    buf_deinit(&data);
+    return copy;
+}
+
+/* Returns the stored rule that 'r' continues under another id, or NULL. In another group, the name
+ * alone says too little. In its own, the rule has moved earlier. */
+static const struct rule *find_moved(const struct rule *r, const struct rule_list *stored,
+                                     const struct rule_list *added)
+{
+    for (size_t i = 0; i < stored->count; i++) {
+        const struct rule *old = stored->items[i];
+        if (has_same_name(old, r) && strcmp(old->file, r->file) == 0 &&
+            bytes_equal(old->labels, r->labels) &&
+            (strcmp(old->group, r->group) == 0 || strcmp(old->query, r->query) == 0) &&
+            rule_list_find(added, old->id) == NULL) {
+            return old;
+        }
+    }
+    return NULL;
+}
+
+void rule_load_keep_ids(const struct rule_list *stored, struct rule_list *added)
+{
+    for (size_t i = 0; i < added->count; i++) {
+        struct rule *r = added->items[i];
+        const struct rule *old = r->file[0] != '\0' && rule_list_find(stored, r->id) == NULL
+                                     ? find_moved(r, stored, added)
+                                     : NULL;
+        if (old != NULL) {
+            added->items[i] = copy_with_id(r, old->id);
+            rule_unref(r);
+        }
+    }
+}
+
 /* Finds a rule of 'added' that is not yet taken, and takes it. */
 static bool take_successor(const struct rule *old, const struct rule_list *added, bool *is_taken,
                            bool needs_id)

@@ -10,6 +10,9 @@
  * end, and a recorded name with braces. Earlier releases took these, so they only get a warning if
  * the rule is imported, or is stored like that already. */
 void rule_load_check(struct sql_execution *x, const struct rule_query *q, bool is_imported);
+/* Gives each rule that has moved to another group of its file the id of the stored one. So its
+ * alerts go on, and it stays paused if it was. */
+void rule_load_keep_ids(const struct rule_list *stored, struct rule_list *added);
 /* Warns of each stored rule of the file that 'added' lacks. A rule whose labels change is not
  * removed, although it gets another id. */
 void rule_load_warn_of_removed(struct sql_execution *x, const char *file,

@@ -137,16 +137,6 @@ static void log_change(const struct edit *e, const char *name)
              sql_keep_buf(x->arena, &text));
 }
 
-static const struct rule *find(const struct rule_list *rules, uint64_t id)
-{
-    for (size_t i = 0; i < rules->count; i++) {
-        if (rules->items[i]->id == id) {
-            return rules->items[i];
-        }
-    }
-    return NULL;
-}
-
 /* --- CREATE --- */
 
 /* An import keeps a rule that cannot work yet, and warns of it. */
@@ -188,7 +178,7 @@ static uint64_t choose_id(const struct rule *r, const struct rule_list *earlier)
         hash128_chain((struct hash128){rule_group_key(r), r->records}, bytes_str(r->name));
     do {
         h = hash128_chain(h, r->file[0] != '\0' ? r->labels : bytes_str(""));
-    } while (find(earlier, h.low >> 1) != NULL);
+    } while (rule_list_find(earlier, h.low >> 1) != NULL);
     return h.low >> 1;
 }
 
@@ -246,7 +236,7 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
 
 static void store_added(struct edit *e, struct rule *r)
 {
-    const struct rule *old = find(&e->stored, r->id);
+    const struct rule *old = rule_list_find(&e->stored, r->id);
     if (old != NULL && old->is_paused && !r->is_paused) {
         r->is_paused = true;
         NOTE(e->x, "rule \"%s\" stays paused until ALTER ALERT ... RESUME", r->name);
@@ -262,9 +252,12 @@ static void apply_create(struct edit *e)
     struct sql_context *c = e->x->context;
     bool is_file = s->file[0] != '\0';
     size_t count = e->added.count;
+    if (is_file) {
+        rule_load_keep_ids(&e->stored, &e->added);
+    }
     for (size_t i = 0; i < e->stored.count; i++) {
         const struct rule *old = e->stored.items[i];
-        bool has_successor = find(&e->added, old->id) != NULL;
+        bool has_successor = rule_list_find(&e->added, old->id) != NULL;
         if (is_file ? strcmp(old->file, s->file) != 0 : !has_successor) {
             count++;
         } else if (!s->replaces) {
@@ -305,6 +298,7 @@ static void run_create(struct sql_execution *x)
     e.file = s->replaces ? s->file : NULL;
     if (s->is_dry_run && s->replaces && !sql_failed(x->context) &&
         rule_store_list(x->context, e.database, &e.stored)) {
+        rule_load_keep_ids(&e.stored, &e.added);
         rule_load_warn_of_removed(x, s->file, &e.stored, &e.added, true);
     }
     rule_list_deinit(&e.stored);
@@ -420,7 +414,7 @@ static void apply_continuous(struct edit *e)
 {
     const struct rule_script *s = e->x->tree;
     struct rule *r = e->added.items[0];
-    const struct rule *old = find(&e->stored, r->id);
+    const struct rule *old = rule_list_find(&e->stored, r->id);
     if (old != NULL && !s->replaces) {
         if (strcmp(old->query, r->query) != 0) {
             sql_fail(e->x->context, SQLSTATE_DUPLICATE_OBJECT,

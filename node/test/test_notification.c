@@ -131,6 +131,35 @@ TEST(notification, no_end_reaches_an_alertmanager_while_another_rule_has_those_l
     alert_fixture_deinit(&f);
 }
 
+TEST(notification, a_webhook_gets_an_end_when_no_rule_has_those_labels_any_more)
+{
+    char got[8];
+    struct alert_fixture f;
+    struct alert_set own = {0};
+    struct sightings none = {0};
+    alert_fixture_init(&f);
+    f.source.receivers = "chat";
+    see_and_commit(&f, "a", 1);
+    own = f.set;
+    f.set = (struct alert_set){0};
+    f.source.id = 2;
+    see_and_commit(&f, "a", 1);
+    EXPECT_STR(deliver_all(&f, 0, 1, got), "A");
+    EXPECT_STR(deliver_all(&f, 0, 1, got), "A");
+    alert_ledger_update(&f.ledger, &own, &(struct alert_source){.id = 1}, &none, 2);
+    (void)alert_fixture_commit(&f);
+    EXPECT_STR(deliver_all(&f, 0, 2, got), "");
+    const int64_t later_ms = 3 + ALERT_RETRY_MS;
+    alert_ledger_sweep(&f.ledger, later_ms);
+    see_and_commit(&f, "", later_ms);
+    alert_ledger_sweep(&f.ledger, later_ms);
+    EXPECT_STR(deliver_all(&f, 0, later_ms, got), "a");
+    EXPECT_STR(deliver_all(&f, 0, later_ms, got), "a");
+    EXPECT_UINT(f.ledger.dropped_count, 0);
+    mem_free((void *)own.items);
+    alert_fixture_deinit(&f);
+}
+
 TEST(notification, an_end_that_other_senders_share_is_sent_once)
 {
     static const struct alert_origin origins[] = {{0, false}, {7, true}};
