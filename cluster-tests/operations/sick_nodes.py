@@ -142,6 +142,22 @@ class OneNode(SickCase):
         self.assertIn("is stalled", self.nodes.nodes()[f"n{sick + 1}"]["message"])
         self.check_rows()
 
+    def test_a_stalled_follower_sends_inserts_away_and_is_not_made_the_leader(self):
+        self.start(3)
+        well, sick = self.nodes.followers()
+        self.write_through(well)
+        self.fault(sick, STALL)
+        self.nodes.wait("it to be unready", lambda: not self.is_ready(sick))
+        self.await_writes()
+        with psycopg.connect(self.nodes.dsn(sick), autocommit=True) as connection:
+            with self.assertRaisesRegex(psycopg.errors.CannotConnectNow, "is stalled"):
+                connection.execute("INSERT INTO shared VALUES (2, 0)")
+        self.assertEqual(self.nodes.psql("SELECT count(*) FROM shared", well), "1")
+        self.await_log(sick, "disk-stalled")
+        self.nodes.wait("a refused transfer", lambda: "its disk is stalled" in self.nodes.run(
+            "node", "transfer", f"n{sick + 1}", check=False).stderr)
+        self.check_rows()
+
     def test_a_lagging_follower_gives_up_its_row_locks_and_still_inserts_and_reads(self):
         self.start(3)
         well, sick = self.nodes.followers()

@@ -263,8 +263,11 @@ class Transfers(unittest.TestCase):
         self.nodes.psql("SET CLUSTER SETTING raft.election_timeout = '500ms'")
         near, far = self.nodes.followers()
         leader = 3 - near - far
-        inserts, locker = (self.enterContext(psycopg.connect(self.nodes.dsn(near), autocommit=True))
-                           for _ in range(2))
+        inserts, locker, outdated = (
+            self.enterContext(psycopg.connect(self.nodes.dsn(near), autocommit=True))
+            for _ in range(3))
+        self.nodes.psql("CREATE TABLE altered (id int PRIMARY KEY)")
+        outdated.execute("BEGIN; INSERT INTO altered VALUES (1)")
         inserts.execute("BEGIN; CREATE TABLE new (id int PRIMARY KEY); INSERT INTO new VALUES (1);"
                         "INSERT INTO parent VALUES ('a', 1); INSERT INTO plain VALUES ('a', 1)")
         locker.execute("BEGIN; SELECT * FROM counter FOR UPDATE")
@@ -277,6 +280,8 @@ class Transfers(unittest.TestCase):
         inserts.execute("INSERT INTO child (writer, n) VALUES ('a', 1); COMMIT")
         self.assertEqual(self.nodes.psql("SELECT count(*) FROM new, child, plain", near), "1")
         self.assertRaises(psycopg.errors.SerializationFailure, locker.execute, "COMMIT")
+        self.nodes.psql("ALTER TABLE altered ADD z int NOT NULL DEFAULT 7", near)
+        self.assertRaises(psycopg.errors.SerializationFailure, outdated.execute, "COMMIT")
 
 
 if __name__ == "__main__":

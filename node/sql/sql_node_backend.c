@@ -142,6 +142,10 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
     if (interruption != NULL) {
         return err_set(e, ERR_CANCELLED, "%s", interruption);
     }
+    if (blocks_others(b, r) && !b->is_impatient) {
+        /* Collectors repeat an insert after this code, but drop its rows after a conflict. */
+        return err_set(e, ERR_UNAVAILABLE, "%s", r->reply.text);
+    }
     if (blocks_others(b, r)) {
         return err_set(e, ERR_FENCED,
                        "a session that holds locks does not wait for a lagging node; repeat the "

@@ -90,6 +90,15 @@ void member_leadership_transfer(struct member *m)
 
 /* --- transfers requested by a client --- */
 
+/* Returns why the voter must not lead, or NULL. */
+static const char *find_trouble(const struct member *m, uint64_t id)
+{
+    const struct peer *p = member_peer_find(m, id);
+    return p != NULL && p->connected && member_peer_is_stalled(m, p)
+               ? "its disk is stalled"
+               : member_peer_store_trouble(m, id);
+}
+
 void member_transfer(struct member *m, const char *name, struct member_request *r)
 {
     member_start_request(m, r);
@@ -97,8 +106,8 @@ void member_transfer(struct member *m, const char *name, struct member_request *
         return;
     }
     const struct server *to = member_server_named(m, name, true);
-    uint64_t id = to == NULL ? 0 : to->id;
-    const char *trouble = to == NULL ? NULL : member_peer_store_trouble(m, to->id);
+    uint64_t id = to == NULL ? member_leadership_successor(m) : to->id;
+    const char *trouble = to == NULL ? NULL : find_trouble(m, to->id);
     struct err e;
     if (m->state == MEMBER_STANDALONE) {
         member_reply_error(r, ERR_STATE, "a standalone node has no leadership to transfer");

@@ -40,7 +40,7 @@ struct sql_locks {
 
     uint64_t lease;   /* 0: the session uses no lease */
     bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
-    bool forbids_retaking;
+    bool forbids_retaking, has_retaken; /* in this transaction */
     size_t insert_count; /* the locks of the transaction for which is_of_insert() holds */
     uint64_t index;      /* the highest log index that came with any grant */
     /* The log index that sql_locks_catch_up() last saw applied on this node. */
@@ -225,11 +225,17 @@ bool sql_locks_retake(struct sql_locks *l)
     sql_activity_set_lock_wait(l->activity, NULL);
     if (is_granted) {
         l->lease = call.lease;
+        l->has_retaken = true;
         l->index = call.response.index > l->index ? call.response.index : l->index;
         follow_lease(l);
     }
     sql_guard_resume(was_paused);
     return is_granted;
+}
+
+bool sql_locks_has_retaken(const struct sql_locks *l)
+{
+    return l->has_retaken;
 }
 
 bool sql_locks_check(struct sql_locks *l, struct sql_context *c)
@@ -510,7 +516,7 @@ void sql_locks_release_to(struct sql_locks *l, size_t mark)
 void sql_locks_end_transaction(struct sql_locks *l)
 {
     l->keeps_lease = false;
-    l->forbids_retaking = false;
+    l->forbids_retaking = l->has_retaken = false;
     sql_locks_release_to(l, 0);
     if (l->taken_capacity > KEPT_CAPACITY_MAX) {
         mem_free(l->taken);

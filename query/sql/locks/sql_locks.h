@@ -64,6 +64,8 @@ void sql_locks_forbid_retaking(struct sql_locks *l);
 /* Call when the session's lease has ended. Waits until the session has its locks again, if they may
  * be taken again. False: they stay lost. */
 bool sql_locks_retake(struct sql_locks *l);
+/* Whether the transaction was without its locks for a while, so its tables may have changed. */
+bool sql_locks_has_retaken(const struct sql_locks *l);
 /* Fails with 40001 if the node knows that the session's lease is lost, and its locks stay lost. */
 bool sql_locks_check(struct sql_locks *l, struct sql_context *c);
 

@@ -28,7 +28,7 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
      * only by its default. */
     bool is_outdated =
         (e->code == ERR_INVALID || (e->code == ERR_NOT_FOUND && t->now.has_versions)) &&
-        sql_transaction_has_outdated_steps(t);
+        (sql_locks_has_retaken(t->locks) || sql_transaction_has_outdated_steps(t));
     t->conflicted |= is_outdated;
     if (is_outdated || e->code == ERR_NOT_FOUND || e->code == ERR_STATE || e->code == ERR_EXISTS) {
         sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
