@@ -14,6 +14,7 @@ enum {
     WARM_MS = 3000,
     WAIT_MS_MAX = 1000,
     QUICK_MS = 30,
+    STOPPED_MS = 300, /* the probes write more often */
     LEADER_CHANGES_MAX = 2,
     LOSSES_PER_MILLION = 20000,
     FOR_EVER_S = 3600,
@@ -25,7 +26,8 @@ struct watch {
     struct node *sick;  /* NULL: all disks */
     struct node *other; /* the far end of a cut link, or the node that dies */
     struct probe probes[WORLD_NODES_MAX][PROBE_KIND_COUNT];
-    uint64_t began_us; /* of the sickness; UINT64_MAX / 2: not yet */
+    uint64_t began_us;                  /* of the sickness; UINT64_MAX / 2: not yet */
+    uint64_t applied_index, applied_us; /* the sick node's last progress */
     uint64_t elections_before;
     uint64_t write_count, quick_count; /* writes that began after the grace period */
     char *verdict;
@@ -196,10 +198,30 @@ static bool is_bounded(const struct watch *t, const struct probe *p)
            !(p->kind == PROBE_UPDATE && keeps_locks);
 }
 
+/* A stalled lane that no commit needs shows only when a checkpoint stops the applying. The node
+ * cannot give up its locks before that, so their grace period begins then. */
+static uint64_t onset_us(const struct watch *t, const struct probe *p)
+{
+    bool has_stopped = t->world->now_us > t->applied_us + (STOPPED_MS * WORLD_MS);
+    return t->episode->kind == SICK_OTHER_STALL && p->kind == PROBE_UPDATE && has_stopped &&
+                   t->applied_us > t->began_us
+               ? t->applied_us
+               : t->began_us;
+}
+
+static void follow_applying(struct watch *t)
+{
+    if (t->sick != NULL && t->sick->up &&
+        member_applied_index(t->sick->member) != t->applied_index) {
+        t->applied_index = member_applied_index(t->sick->member);
+        t->applied_us = t->world->now_us;
+    }
+}
+
 static void check_probe(struct watch *t, const struct probe *p, enum probe_event event)
 {
     uint64_t now_us = t->world->now_us;
-    uint64_t grace_us = t->began_us + (SICKNESS_GRACE_MS * WORLD_MS);
+    uint64_t grace_us = onset_us(t, p) + (SICKNESS_GRACE_MS * WORLD_MS);
     uint64_t since_us = p->began_us > grace_us ? p->began_us : grace_us;
     bool is_late = p->began_us >= grace_us;
     bool may_fail = t->episode->victim != SICK_ALL_DISKS && !(is_late && is_bounded(t, p));
@@ -285,6 +307,7 @@ static void watch_for(struct watch *t, uint64_t ms)
             check_probe(t, p, probe_run(p));
         }
         world_run_for(w, STEP_MS * WORLD_MS);
+        follow_applying(t);
         if (t->episode->victim == SICK_ANY_LEADER && t->sick != NULL) {
             follow_leader(t);
         }
