@@ -172,22 +172,22 @@ class Results(AlertCase):
                          [{"value": "2"}])
 
     def test_a_rule_that_moves_to_another_group_or_file_ends_no_alert(self):
-        def load(file, group, value=1):
+        def load(file, group, value=1, wait="1h"):
             self.sql(f"CREATE OR REPLACE RULES {file} (GROUP {group} EVERY 100ms "
-                     f"(ALERT a NOTIFY chat AS PROMQL 'vector({value}) > 0'))")
+                     f"(ALERT a FOR {wait} NOTIFY chat AS PROMQL 'vector({value}) > 0'))")
             self.assertNotIn("removed", self.notices)
 
         def last_statuses():
             return {body["groupKey"]: body["status"] for body in list(self.chat.bodies)}
 
         self.start()
-        load("f", "g")
+        load("f", "g", wait="0s")
         self.message("a")
         for value in (1, 2):
             load("f", "renamed", value)
             self.shown("SHOW ALERTS", state="firing", value=str(value))
         self.assertEqual(len(self.chat.alerts("a")), 1)
-        load("copy", "g")
+        load("copy", "g", 2)
         self.wait("both groups", lambda: len(last_statuses()) == 2)
         self.sql("DROP RULES f")
         self.shown("SHOW ALERTS", state="resolved")
@@ -197,6 +197,10 @@ class Results(AlertCase):
         self.sql("DROP ALERT later")
         load("copy", "g", 0)
         self.wait("the end of all groups", lambda: set(last_statuses().values()) == {"resolved"})
+        self.sql("ALTER ALERT a PAUSE")
+        load("third", "g", 0)
+        self.assertIn("stays paused", self.notices)
+        self.shown("SHOW RULES", file="third", state="paused")
 
     def test_slow_rules_delay_no_other_database(self):
         self.start()

@@ -437,6 +437,26 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
     *set = next;
 }
 
+void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
+                          const struct alert_source *source, const struct alert_set *from)
+{
+    CHECK(set->items == NULL && from->count > 0);
+    set->items = (struct alert **)mem_array(from->count, sizeof(void *));
+    for (size_t i = 0; i < from->count; i++) {
+        const struct alert *a = from->items[i];
+        if (l->active_size + size_of(a) > ALERTS_ACTIVE_SIZE_MAX) {
+            return;
+        }
+        struct alert_source heir = *source;
+        heir.origin = a->origin;
+        heir.for_ms = a->phase == ALERT_FIRING ? 0 : INT64_MAX;
+        struct alert *copy = see(
+            l, NULL, &heir, &(struct sighting){a->labels, a->annotations, a->value}, a->fired_ms);
+        copy->since_ms = a->since_ms;
+        set->items[set->count++] = copy;
+    }
+}
+
 /* --- resolved alerts --- */
 
 static int compare_labels(const void *first, const void *second)

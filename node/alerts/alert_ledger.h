@@ -141,6 +141,9 @@ size_t alert_ledger_trim(const struct alert_ledger *l, const struct alert_set *s
 void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
                          const struct alert_source *source, const struct sightings *seen,
                          int64_t now_ms);
+/* Fills the empty set of a new source with copies of the alerts of another, as far as they fit. */
+void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
+                          const struct alert_source *source, const struct alert_set *from);
 /* An Alertmanager knows an alert only by its labels. So this stops the repeats of an end whose
  * labels fire again. If they fire for another source, the end is not sent to it at all. A webhook
  * may also track the group, so it gets that end when the other source's alert has ended too. */

@@ -206,6 +206,21 @@ static void schedule(struct scheduler *s, const struct rule_list *rules)
     scheduler_set(s, jobs, count);
 }
 
+/* The copy of a rule in another file takes over its alerts and their timers. So dropping the old
+ * file ends none of them. */
+static void inherit_alerts(struct rule_states *s, struct rule_state *heir)
+{
+    const struct rule *r = heir->rule;
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->states[i].alerts.count > 0 && rule_is_twin(s->states[i].rule, r)) {
+            const struct alert_source source = {
+                .id = r->id, .every_ms = r->every_ms, .receivers = r->receivers};
+            alert_ledger_inherit(&s->ledger, &heir->alerts, &source, &s->states[i].alerts);
+            return;
+        }
+    }
+}
+
 void rule_states_replace(struct alerting *a, struct rule_list *rules)
 {
     struct rule_states *s = &a->rules;
@@ -221,12 +236,21 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
         if (old == NULL || !bytes_equal(old->rule->encoded, r->encoded)) {
             scheduler_find(&s->scheduler, rule_group_key(r))->due_ms = 0;
         }
+        states[count].rule = r;
+        if (old == NULL) {
+            inherit_alerts(s, &states[count]);
+        }
+        count++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        struct rule *r = states[i].rule;
+        struct rule_state *old = rule_states_find(s, r->id);
         if (old != NULL) {
-            states[count] = *old;
+            states[i] = *old;
+            states[i].rule = r;
+            states[i].due_ms = 0; /* a continuous query may have been created again */
             *old = (struct rule_state){.rule = old->rule};
         }
-        states[count].due_ms = 0; /* a continuous query may have been created again */
-        states[count++].rule = r;
     }
     for (size_t i = 0; i < s->count; i++) {
         retire(a, &s->states[i]);

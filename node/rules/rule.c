@@ -94,6 +94,13 @@ void rule_unref(struct rule *r)
     }
 }
 
+bool rule_is_twin(const struct rule *a, const struct rule *b)
+{
+    return a->records == b->records && strcmp(a->name, b->name) == 0 &&
+           strcmp(a->database, b->database) == 0 && strcmp(a->query, b->query) == 0 &&
+           bytes_equal(a->labels, b->labels);
+}
+
 uint64_t rule_group_key(const struct rule *r)
 {
     struct hash128 h = hash128_chain(hash128(bytes_str(r->database)), bytes_str(r->file));

@@ -61,6 +61,8 @@ void rule_encode(const struct rule *r, struct buf *out);
 struct rule *rule_decode(struct bytes encoded);
 struct rule *rule_ref(struct rule *r);
 void rule_unref(struct rule *r); /* NULL is fine */
+/* Whether both compute the same alerts or series, in whichever file and group they are. */
+bool rule_is_twin(const struct rule *a, const struct rule *b);
 /* Equal for the rules of one group. */
 uint64_t rule_group_key(const struct rule *r);
 /* Returns the time at which a run evaluates PromQL and records its samples. It is even, and stale

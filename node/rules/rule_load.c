@@ -171,9 +171,9 @@ void rule_load_warn_of_removed(struct sql_execution *x, const char *file,
     for (uint32_t i = 0; i < unmatched.count; i++) {
         const struct rule *old = unmatched.items[i];
         if (!take_successor(old, added, is_taken, false)) {
-            WARN(x, "%s \"%s\" of group \"%s\" %s removed, because the new \"%s\" lacks it",
-                 old->records ? "recording rule" : "alert", old->name, old->group,
-                 is_dry_run ? "would be" : "is", file);
+            WARN(x, "%s%s \"%s\" of group \"%s\" %s removed, because the new \"%s\" lacks it",
+                 old->is_paused ? "the paused " : "", old->records ? "recording rule" : "alert",
+                 old->name, old->group, is_dry_run ? "would be" : "is", file);
         }
     }
 }

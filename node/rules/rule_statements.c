@@ -234,10 +234,20 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     return count;
 }
 
+static bool has_paused_twin(const struct edit *e, const struct rule *r)
+{
+    for (size_t i = 0; r->file[0] != '\0' && i < e->stored.count; i++) {
+        if (e->stored.items[i]->is_paused && rule_is_twin(e->stored.items[i], r)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void store_added(struct edit *e, struct rule *r)
 {
     const struct rule *old = rule_list_find(&e->stored, r->id);
-    if (old != NULL && old->is_paused && !r->is_paused) {
+    if (!r->is_paused && (old != NULL ? old->is_paused : has_paused_twin(e, r))) {
         r->is_paused = true;
         NOTE(e->x, "rule \"%s\" stays paused until ALTER ALERT ... RESUME", r->name);
     }
