@@ -7,9 +7,11 @@ a known fault. So later answers are still judged exactly.
 """
 
 import collections
+from unittest.mock import ANY
 
 from model import NEVER, floor, grouped
 
+SUMS, ENDS = ("count", "sum"), ("count", "first", "last")  # ENDS: where history has no sums
 NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
 
 
@@ -33,26 +35,33 @@ def check_relations(run, summaries):
     if found != wanted:
         run.fail("other relations", f"surplus {found - wanted}, missing {wanted - found}",
                  *["surplus views"] * bool(wanted < found and found - wanted <= set(summaries)),
-                 *(fact for _, facts in run.sources.values() for fact in facts))
+                 *run.source_facts())
 
 
-def totals(rows, lineages):
-    """What the audit reads of a bucket: its count, and the count and sum of each column."""
-    columns = {c: [row.values[c] for row in rows if c in row.values] for c in lineages}
-    return {"rows": len(rows), **{c: (len(v), sum(v)) for c, v in columns.items()}}
+def totals(rows, measures):
+    """What the audit reads of a bucket: its count, and some measures of each column's lineage."""
+    def measure(name, lineage):
+        having = sorted((row for row in rows if lineage in row.values), key=lambda row: row.time)
+        values = [row.values[lineage] for row in having]
+        if name in ("count", "sum") or not values:
+            return len(values) if name == "count" else sum(values)
+        end = 0 if name == "first" else -1
+        return ANY if sum(row.time == having[end].time for row in having) > 1 else values[end]
+    return {"rows": len(rows), **{lineage: tuple(measure(name, lineage) for name in names)
+                                  for lineage, names in measures.items()}}
 
 
 def blanked(rows, seen):
     """Without the columns of which the bucket has no values."""
-    return [row._replace(values={c: v for c, v in row.values.items() if seen.get(c) != (0, 0)})
+    return [row._replace(values={c: v for c, v in row.values.items() if any(seen.get(c, [1]))})
             for row in rows]
 
 
-def explain(seen, lineages, states):
+def explain(seen, measures, states):
     """Returns the name and the rows of the first state that has these totals, or else has them
     without some columns."""
     for name, rows in [*states, *((name, blanked(rows, seen)) for name, rows in states[::-1])]:
-        if totals(rows, lineages) == seen:
+        if totals(rows, measures) == seen:
             return name, rows
     return "unexplained", []
 
@@ -113,41 +122,45 @@ class TableAudit:
                                 "series with rows" if has_rows else "series with only history")
             table.sites[job] = site
 
-    # --- summaries: each reader returns the lineages that it has read, and totals by bucket ---
+    # --- summaries: each reader returns the measures that it has read, and totals by bucket ---
 
     def read_history(self):
-        """Leaves out the columns for which a query warns. reads.py judges those warnings."""
+        """Leaves out the measures for which a query warns. reads.py judges those warnings."""
         table, history = self.table, self.table.history
 
-        def read(names):
-            values = "".join(f", count({name}), sum({name})" for name in names)
+        def read(columns):
+            values = "".join(f", {measure}({name})"
+                             for name, measures in columns.items() for measure in measures)
             return self.ask(
                 f"SELECT {'job' if table.kind.has_tags else 'NULL'},"
                 f" time_bucket('{history.width} seconds', time), count(*){values}"
                 f" FROM {self.name} GROUP BY {'1, 2' if table.kind.has_tags else '2'}")
-        names = list(table.columns)
-        if (reply := read(names)).warnings:
-            names = [name for name in names if not read([name]).warnings]
-            if (reply := read(names)).warnings:
+        columns = dict.fromkeys(table.columns, SUMS)
+        if (reply := read(columns)).warnings:
+            columns = {name: measures for name in columns for measures in (ENDS, SUMS)
+                       if not read({name: measures}).warnings}
+            if (reply := read(columns)).warnings:
                 return None
-        return self.parse(reply, [table.columns[name].lineage for name in names])
+        return self.parse(reply, {table.columns[name].lineage: columns[name] for name in columns})
 
     def read_view(self, name, view):
         reply = self.ask(f"SELECT job, time, n, counted, total FROM {name}")
-        return None if reply.warnings and self.table.expired() else self.parse(reply, [view.column])
+        is_short = reply.warnings and self.table.expired()
+        return None if is_short else self.parse(reply, {view.column: SUMS})
 
     @staticmethod
-    def parse(reply, lineages):
-        return lineages, {
-            (job, start): {"rows": count, **{c: (values[2 * i], values[2 * i + 1] or 0)
-                                             for i, c in enumerate(lineages)}}
-            for job, start, count, *values in reply.rows}
+    def parse(reply, measures):
+        def totals_of(count, values):
+            return {"rows": count, **{lineage: tuple(next(values) or 0 for _ in names)
+                                      for lineage, names in measures.items()}}
+        return measures, {(job, start): totals_of(count, iter(values))
+                          for job, start, count, *values in reply.rows}
 
     def compare(self, noun, summary, read, earlier):
         """'earlier' has the summary before the step, and then those of the sources of RESTORE."""
         if read is None:
             return
-        lineages, found = read
+        measures, found = read
         by_job = noun == "view" or self.table.kind.has_tags
 
         def buckets(holder):
@@ -157,10 +170,10 @@ class TableAudit:
         candidates = [("unchanged", old), *(("as in the source", source) for source in sources),
                       ("only stored rows", stored), ("empty", {})]
         for key in sorted({*wanted, *found}):
-            ideal, seen = wanted.get(key, []), found.get(key, totals([], lineages))
-            if totals(ideal, lineages) == seen:
+            ideal, seen = wanted.get(key, []), found.get(key, totals([], measures))
+            if totals(ideal, measures) == seen:
                 continue
-            state, rows = explain(seen, lineages, [
+            state, rows = explain(seen, measures, [
                 *((state, rows.get(key, [])) for state, rows in candidates if rows is not None),
                 ("complete", ideal)])
             # A bucket may catch up with the stored rows, if it loses no other row by that.
@@ -169,9 +182,10 @@ class TableAudit:
                 self.judge(noun, key[1] < summary.frozen_until, state, [
                     "old bucket" if key in (old or ()) else "new bucket",
                     "frozen before" if was_frozen else "not frozen before",
-                    *["a blank column"] * (totals(blanked(ideal, seen), lineages) == seen)],
+                    *["lacks rows"] * (seen["rows"] < len(ideal)),
+                    *["a blank column"] * (totals(blanked(ideal, seen), measures) == seen)],
                     f"the {noun} of {self.name} has {seen} at {key}, and the model"
-                    f" {totals(ideal, lineages)}")
+                    f" {totals(ideal, measures)}")
             wanted[key] = rows
         summary.rows = [row for rows in wanted.values() for row in rows]
 

@@ -249,7 +249,8 @@ class Delete(Step):
         is_purge = where.end is not None and where == Where(start=where.start, end=where.end) and (
             where.start is None or min(times, default=None) == min(
                 (row.time for row in table.rows), default=NEVER))
-        is_purge = is_purge and self.via != "PromQL"  # its metric is a tag
+        if self.via == "PromQL" or (self.via == "gRPC" and where.start is not None):
+            is_purge = False  # a metric is a tag, and gRPC looks only at the bounds
         keepers = [table.history, *(view for view in table.views.values()
                                     if view.has_offset and self.via != "gRPC")] * is_purge
         for holder in (table, *table.summaries()):
@@ -466,4 +467,3 @@ class Expire(Step):
         retain(None)
         run.told([self.table], "will expire")
         follow_expiry(run, self.table, end, cutoff)
-        run.note(table, "retention")

@@ -5,18 +5,18 @@ import itertools
 
 from model import KINDS
 
-OF_TIME_SERIES = ["ended series", "cold parts", "history", "view", "late rows", "purge",
-                  "retention"]
+OF_TIME_SERIES = ["ended series", "cold parts", "history", "view", "late rows", "purge"]
 OF_ALL = ["rule", "quota", "RESTORE", "neighbour", "rename", "swap", "drop", "created again",
           "conversion", "delete", "update", "SQL", "COPY", "line protocol", "JSON"]
 FEATURES = [*KINDS, *OF_TIME_SERIES, *OF_ALL, "gRPC", "InfluxQL", "remote write", "PromQL"]
 
 
 def features_of(kind_name):
-    """Those that a table of the kind can have."""
+    """Those that the seeds give a table of the kind."""
     kind, is_metrics = KINDS[kind_name], kind_name == "metrics"
-    found = {kind_name, *OF_ALL, *[*OF_TIME_SERIES, "gRPC", "InfluxQL"] * kind.is_by_time}
-    return (found | {"remote write", "PromQL"}) - {"conversion"} if is_metrics else found
+    found = {kind_name, *OF_ALL, *OF_TIME_SERIES * kind.is_by_time,
+             *["gRPC", "InfluxQL"] * kind.has_tags}
+    return (found | {"remote write", "PromQL"}) - {"conversion", "swap"} if is_metrics else found
 
 
 def pairs_of(sets):
@@ -35,7 +35,7 @@ def missing(counts):
 def table(counts):
     def cell(pair):
         return (str(min(counts[pair], 999)) if counts[pair] else "!" if pair in POSSIBLE else ".")
-    lines = ["The seeds in which two features met in one table (!: none; .: impossible):",
+    lines = ["The seeds in which two features met in one table (!: none; .: not expected):",
              " " * 22 + "".join(f"{number:4}" for number in range(1, len(FEATURES)))]
     for i, feature in list(enumerate(FEATURES))[len(KINDS):]:
         lines.append(f"{i + 1:2} {feature:19}"

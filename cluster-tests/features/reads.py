@@ -153,6 +153,9 @@ class Query(Step):
             run.facts.add("reaches history")
             if any(row not in history.rows for row in table.rows):
                 run.facts.add("history lacks stored rows")
+            if equals(self.evaluate(table, table.expired() + [
+                    row for row in table.rows if row.time >= history.frozen_until])):
+                run.facts.add("without the stored rows of frozen buckets")
             if run.told(None if self.via == "PromQL" else [self.table], SHORT):
                 self.judge_warning(run, table, reply, equals(self.evaluate(table, table.rows)))
                 return

@@ -13,8 +13,10 @@ QUOTAS = ["max_tables", "max_columns", "max_series"]
 # Buckets that are stored just after a checkpoint cause this warning too, so it depends on timing.
 GAP = "the checkpoint lacks the rows that were written between"
 OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows a change
+# What may differ in a paired run: times, ids, and the count of rows that will expire, which
+# leaves cold rows unread.
 VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
-                      r"|(?<=older than )\d\w*")
+                      r"|(?<=older than )\d\w*|^[\w ]+(?= of .* will expire)")
 
 
 class Finding(Exception):
@@ -75,7 +77,8 @@ class Run:
             audit.audit(self)
             self.journal.append(Entry(index, step, self.before, self.db.copy()))
         for warning in self.unexplained:
-            self.report("a needless warning", warning, *self.facts_of(warning))
+            self.report("a needless warning", warning, *self.facts_of(warning),
+                        *self.source_facts())
 
     # --- requests ---
 
@@ -152,6 +155,9 @@ class Run:
         return facts
 
     # --- findings ---
+
+    def source_facts(self):
+        return [fact for _, facts in self.sources.values() for fact in facts]
 
     def report(self, kind, detail, *facts):
         """Raises a Finding, unless it is a known fault."""

@@ -71,6 +71,7 @@ def steps_of(seed, script):
             yield from drawn(dice.choice(choices)) if dice.chance(0.8) else []
         cls, = dice.choices(list(weights), list(weights.values()))
         yield from drawn(cls, nearby=has_neighbour and dice.chance(0.1))
+    yield from map(reads.RunRule, list(script.run_of(False).db.rules))
 
 
 class Script:

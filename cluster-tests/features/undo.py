@@ -208,7 +208,9 @@ class Judge:
             facts.add("swapped table" if named else "renamed table")
         if live and live.lineage != source.lineage:
             facts |= {"created again"} | ({"another kind"} if live.kind != source.kind else set())
-        if facts & {"created again", "since rewrite", "since Drop"}:
+        if facts & {"since Drop", "since DropDatabase"}:
+            facts.add("dropped since")
+        if facts & {"created again", "since rewrite", "since DropColumn", "dropped since"}:
             facts.add("other storage")
         if live and any(live.name_of(c.lineage) not in (None, old_name)
                         for old_name, c in source.columns.items()):
@@ -326,6 +328,8 @@ class Judge:
     def judge_database(self):
         run = self.run
         run.db.rules = self.source.rules | run.db.rules
+        run.told([rule for rule, query in run.db.rules.items() if not query.fits(run.db)],
+                 "will fail")
         if self.source.levels != run.db.levels:
             run.told([run.name], "keeps its present one|get their history back")
         if self.source.levels and not run.db.levels:

@@ -31,8 +31,11 @@ class Retire(Upkeep):
     def play(self, run):
         for name, value in ended_series.SETTINGS.items():
             run.ask(f"SET CLUSTER SETTING {name} = '{value}'")
-        metrics = ended_series.retire(lambda: run.ask("CHECKPOINT"),
-                                      run.cluster.https[run.client.node])
+
+        def checkpoint():
+            run.ask("SELECT pg_sleep(0.05)")  # the leader searches for such series by a timer
+            run.ask("CHECKPOINT")
+        metrics = ended_series.retire(checkpoint, run.cluster.https[run.client.node])
         for name in ended_series.SETTINGS:
             run.ask(f"RESET CLUSTER SETTING {name}")
         if metrics["tidemark_series_ended"]:
