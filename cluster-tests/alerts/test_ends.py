@@ -202,6 +202,26 @@ class Results(AlertCase):
         self.assertIn("stays paused", self.notices)
         self.shown("SHOW RULES", file="third", state="paused")
 
+    def test_a_copy_goes_on_with_the_series_and_a_longer_for_starts_anew(self):
+        def load(file, wait, receiver):
+            self.sql(f"CREATE RULES {file} (GROUP g EVERY 1h (RECORD r OFFSET 0 AS PROMQL "
+                     f"'vector(1)', ALERT a FOR {wait} OFFSET 0 NOTIFY {receiver} AS PROMQL 'r'))")
+            self.shown("SHOW RULES", file=file, name="a", state="ok")
+
+        self.start()
+        load("f", "0s", "chat")
+        self.message("a")
+        load("copy", "0s", "chat")
+        load("later", "1h", "other")
+        self.shown("SHOW ALERTS", state="pending")
+        self.sql("DROP RULES f")
+        self.sql("CREATE RULES last (GROUP g EVERY 100ms (RECORD x OFFSET 0 AS PROMQL "
+                 "'count(r) + count(ALERTS{alertstate=\"firing\"}) or vector(0)'))")
+        self.wait("runs", lambda: self.sql("SELECT * FROM promql('count_over_time(x[1h]) > 3')"))
+        self.assertEqual(self.sql("SELECT value FROM promql('min_over_time(x[1h])')"),
+                         [{"value": "2"}])
+        self.assertEqual(self.other.bodies, [])
+
     def test_slow_rules_delay_no_other_database(self):
         self.start()
         slow = ("EVERY 1h AS SELECT count(*) AS value FROM generate_series(1, "

@@ -5,7 +5,7 @@
 #include "base/mem.h"
 #include "locks/lock_wire.h"
 
-enum { KINDS = LOCK_SPACE_COUNT * LOCK_MODE_COUNT, RECORD_LOCKS_MAX = 256 };
+enum { KINDS = (int)LOCK_SPACE_COUNT * (int)LOCK_MODE_COUNT, RECORD_LOCKS_MAX = 256 };
 
 _Static_assert(KINDS <= 64, "the spaces and modes of one key are one word");
 

@@ -173,15 +173,28 @@ static void free_states(struct rule_states *s)
     rule_list_deinit(&s->rules);
 }
 
-static void retire(struct alerting *a, struct rule_state *s)
+static bool has_twin(const struct rule *r, const struct rule_list *rules)
+{
+    for (size_t i = 0; i < rules->count; i++) {
+        if (!rules->items[i]->is_paused && rule_is_twin(rules->items[i], r)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The rule's series end, unless one of 'rules' goes on writing them. */
+static void retire(struct alerting *a, struct rule_state *s, const struct rule_list *rules)
 {
     struct buf samples = {0};
     rule_state_update(a, s, NULL, false, a->now_ms, &samples);
     rule_state_conclude(a, s, "");
     /* The markers precede the first samples of a rule that takes over these series. */
     sightings_put_stale(&samples, &s->recorded, &nothing, rule_sample_ms(s->rule, a->now_ms) - 1);
-    if (samples.size > 0) {
+    if (samples.size > 0 && !has_twin(s->rule, rules)) {
         rule_runs_write(a->runs, s->rule, &samples);
+    } else {
+        buf_deinit(&samples);
     }
 }
 
@@ -253,7 +266,7 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
         }
     }
     for (size_t i = 0; i < s->count; i++) {
-        retire(a, &s->states[i]);
+        retire(a, &s->states[i], rules);
     }
     free_states(s);
     qsort(states, count, sizeof *states, compare_states);

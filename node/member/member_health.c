@@ -172,6 +172,10 @@ static void judge(struct member *m, enum slow_cause cause)
     if (!wait_meter_close(&s->meter, m->now_ms)) {
         s->slow_count = s->meter.delay_ms > 0 ? s->slow_count : 0;
         s->lagging_count = s->meter.delay_ms > 0 ? s->lagging_count : 0;
+        /* Nothing is measured while a snapshot is installed, which takes long on a slow node. */
+        if (member_is_installing(m) && m->now_ms < s->slow_until_ms) {
+            s->slow_until_ms = larger(s->slow_until_ms, m->now_ms + RECOVERY_MS);
+        }
         return;
     }
     bool is_slow = is_slow_interval(m, cause);

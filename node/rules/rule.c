@@ -98,7 +98,7 @@ bool rule_is_twin(const struct rule *a, const struct rule *b)
 {
     return a->records == b->records && strcmp(a->name, b->name) == 0 &&
            strcmp(a->database, b->database) == 0 && strcmp(a->query, b->query) == 0 &&
-           bytes_equal(a->labels, b->labels);
+           a->for_ms == b->for_ms && bytes_equal(a->labels, b->labels);
 }
 
 uint64_t rule_group_key(const struct rule *r)
