@@ -51,6 +51,8 @@ FAULTS = [
           VIEW, {"Delete", "by OR", "frozen", "unchanged"}),
     Fault("delete-race", "storage 2", "DELETE by a tag removes a series that has left it.",
           "other rows", {"Race", "by site", "of site", "missing rows"}),
+    Fault("purge-after-rewrite", NEW, "gRPC's purge just after a rewrite leaves no history.",
+          HISTORY, {"purge", "via gRPC", "not frozen", "only stored rows"}),
     Fault("foreign-view", "structure 2, first-week 10", "A warning names an unrelated view.",
           "a needless warning", {"of an unrelated view with a start_offset"}),
     # --- history: definitions ---
@@ -119,8 +121,8 @@ FAULTS = [
           VIEW, {"Restore", "not frozen before", "frozen", "as in the source"}),
     Fault("half-bucket", "storage 1", "Of two frozen buckets, the larger replaces the other.",
           HISTORY, {"Restore", "frozen before", "as in the source"}),
-    Fault("half-bucket-view", "storage 1", "A view keeps one of two frozen buckets in silence.",
-          VIEW, {"Restore", "frozen before", "old bucket", "lacks rows"}),
+    Fault("half-bucket-view", "storage 1", "A frozen view lacks restored rows in silence.",
+          VIEW, {"Restore", "frozen before", "lacks rows"}),
     Fault("restored-rows", "storage 9", "History does not count rows that RESTORE adds to it.",
           HISTORY, {"Restore", "frozen before", "unchanged", "lacks rows"}),
     Fault("refusal-adds-column", NEW, "A refused RESTORE has already added a dropped column.",
@@ -143,6 +145,8 @@ FAULTS = [
                                  "says: has another type"}),
     Fault("refusal-adds-view", NEW, "RESTORE DATABASE refuses a table, but creates its views.",
           "other relations", {"Restore", "refused", "surplus views"}),
+    Fault("repeated-copy", NEW, "RESTORE AS that a quota has stopped is refused when repeated.",
+          "a needless refusal", {"Restore", "with AS", "repeated at a quota"}),
     Fault("keyless-refusal", NEW, "A table without a key needs AS after one loss and new rows.",
           "a needless refusal", {"Restore", "keyless ordinary"}),
 ]

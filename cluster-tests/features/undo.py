@@ -330,7 +330,7 @@ class Judge:
         run.db.rules = self.source.rules | run.db.rules
         run.told([rule for rule, query in run.db.rules.items() if not query.fits(run.db)],
                  "will fail")
-        if self.source.levels != run.db.levels:
+        if self.source.levels or run.db.levels:
             run.told([run.name], "keeps its present one|get their history back")
         if self.source.levels and not run.db.levels:
             run.db.levels = self.source.levels
