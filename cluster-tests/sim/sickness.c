@@ -157,7 +157,8 @@ struct episode sickness_draw(struct world *w)
     /* With a dead node, an election needs the slow disk four times. */
     e.ms = e.victim == SICK_SURVIVOR ? random_between(r, 100, 300) : draw_ms(w, e.kind);
     e.length_ms = random_between(r, 8000, random_chance(r, 1, 20) ? 60000 : 12000);
-    e.length_ms = e.victim == SICK_ANY_LEADER ? 20000 : e.length_ms;
+    /* A slow survivor shares its lane with checkpoints, so one write can take seconds. */
+    e.length_ms = e.victim == SICK_ANY_LEADER || e.victim == SICK_SURVIVOR ? 20000 : e.length_ms;
     e.ends_in_power_failure = w->power_fails && random_chance(r, 1, 3);
     return e;
 }
