@@ -43,9 +43,10 @@ cluster_python_test(drill operations/drill.py BUSY)
 cluster_python_test(transfers operations/transfers.py BUSY SKIP_CODE)
 cluster_python_test(transfers.full operations/transfers.py BUSY SKIP_CODE LABELS nightly
     ENVIRONMENT TIDEMARK_ROUNDS=full)
-cluster_python_test(full_disk operations/full_disk.py SKIP_CODE CLASSES ClusterStatements Space)
+cluster_python_test(full_disk operations/full_disk.py SKIP_CODE
+    CLASSES ClusterStatements Space StalledNode)
 cluster_python_test(full_disk operations/full_disk.py SKIP_CODE LABELS nightly TIMEOUT 1800
-    ENVIRONMENT TIDEMARK_ROUNDS=full CLASSES Statements ClusterSpace Log)
+    ENVIRONMENT TIDEMARK_ROUNDS=full CLASSES Statements ClusterSpace Log StalledFollower)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
 cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks OneNode)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)

@@ -252,6 +252,9 @@ MUST_CHECK enum err_code wal_purge(struct wal *w, struct err *e);
 /* Empties the log after a snapshot at (index, term) has replaced it. The next entry is index +
  * 1. */
 MUST_CHECK enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err *e);
+/* Like wal_reset(), but on a full disk it first frees the segments below 'index'. So the snapshot
+ * must be durable, and ERR_NO_SPACE may leave the log truncated. */
+MUST_CHECK enum err_code wal_supersede(struct wal *w, uint64_t index, uint64_t term, struct err *e);
 
 /* Zeroes up to size_max bytes of future segment files. Call it between batches until *done is
  * set.

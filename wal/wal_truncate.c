@@ -250,3 +250,18 @@ enum err_code wal_reset(struct wal *w, uint64_t index, uint64_t term, struct err
     }
     return code;
 }
+
+enum err_code wal_supersede(struct wal *w, uint64_t index, uint64_t term, struct err *e)
+{
+    CHECK(index > 0);
+    enum err_code code = wal_reset(w, index, term, e);
+    /* An entry at 'index' stays. After a crash, its term shows that the log is void. */
+    uint64_t cut = w->table.last < index ? w->table.last : index - 1;
+    uint64_t cut_term = 0;
+    if (code != ERR_NO_SPACE || w->end_unknown || cut <= w->table.cut ||
+        !wal_term_at(w, cut, &cut_term)) {
+        return code;
+    }
+    code = wal_cut(w, cut, cut_term, e);
+    return code == ERR_OK ? wal_reset(w, index, term, e) : code;
+}

@@ -9,6 +9,7 @@ import contextlib
 import os
 import pathlib
 import random
+import re
 import sys
 import tempfile
 import time
@@ -325,6 +326,99 @@ class Log(Case):
         self.assertGreater(self.log_size(node), 40 * MIB)
         self.nodes.wait("a short log",
                         lambda: self.squeeze_node(node) or self.log_size(node) <= 16 * MIB)
+
+
+class Stalls(Case):
+    """A checkpoint finds less space than its rows take."""
+
+    room = 200 << 10
+
+    def load(self, table, size):
+        noise = random.Random(table)
+        for start in range(0, size // MIB * 100, 100):
+            self.write("defaultdb", "".join(
+                f'{table} v="{base64.b64encode(noise.randbytes(7864)).decode()}" {NOW - i}\n'
+                for i in range(start, start + 100)))
+
+    def stall(self, node):
+        self.nodes.wait("a healthy cluster", self.nodes.healthy)
+        self.nodes.wait("a checkpoint that waits", lambda: self.nodes.log_lines(
+            node, 0, "checkpoint-waits") or self.squeeze_node(node))
+
+    def says(self, text):
+        return any(text in node.get("message", "") for node in self.nodes.nodes().values())
+
+
+class StalledNode(Stalls):
+    def test_writes_and_vacuum_name_the_checkpoint_that_waits(self):
+        advice = r"a checkpoint waits for disk space; \S+ needs \d+ bytes free.* enlarge the volume"
+        self.load("big", 2 * MIB)
+        self.stall(0)
+        self.sql("DROP TABLE big")
+        self.nodes.wait("the status", lambda: self.says("a checkpoint waits"))
+        self.nodes.wait("the refusal", lambda: re.search(advice, self.refusal()))
+        for statement in "VACUUM", "CHECKPOINT":
+            with self.subTest(statement), self.assertRaisesRegex(psycopg.errors.DiskFull, advice):
+                self.sql(statement)
+        os.unlink(self.nodes.data(0) + ".fault")
+        self.nodes.wait("writes", lambda: self.refusal() is None)
+        self.sql("VACUUM")
+
+    def test_a_request_that_is_partly_stored_says_so(self):
+        self.write("defaultdb", f't v="" {NOW}\n')
+        self.room = 16 * MIB
+        self.squeeze_node(0)
+        self.checkpoint()
+        noise = random.Random(1)
+        lines = "".join(f't v="{base64.b64encode(noise.randbytes(7864)).decode()}" {NOW - i}\n'
+                        for i in range(2000))
+        response = web.post(self.nodes.https[0], "/write", lines,
+                            query={"db": "defaultdb", "precision": "s"})
+        self.assertIn(self.sql("SELECT count(*) FROM t"), range(2, 2000))
+        self.assertRegex(response.text, "disk full.*some rows of this request may be stored")
+
+
+class StalledFollower(Stalls):
+    count = 3
+
+    def setUp(self):
+        super().setUp()
+        self.full = self.nodes.followers()[1]
+        self.sql("SET CLUSTER SETTING min_wal_size = '32MiB'")
+
+    def recovers(self, table, count):
+        self.nodes.wait("space", lambda: not self.says("disk full") and self.nodes.healthy())
+        self.node = self.full
+        self.assertEqual(self.sql(f"SELECT count(*) FROM {table}"), count)
+        self.assertIsNone(self.refusal())
+
+    def test_it_gives_up_the_log_below_its_checkpoint(self):
+        self.load("old", 24 * MIB)
+        self.checkpoint()
+        self.load("big", 4 * MIB)
+        self.stall(self.full)
+        self.recovers("big", 400)
+
+    def stall_on_big(self):
+        self.write("defaultdb", f"small v=1 {NOW}\n")
+        self.load("big", 24 * MIB)
+        self.stall(self.full)
+
+    def drop_frees(self):
+        self.write("defaultdb", f"small v=2 {NOW + 1}\n")
+        self.sql("DROP TABLE big")
+        self.recovers("small", 2)
+
+    def test_it_takes_a_snapshot_after_a_drop_that_its_log_has_no_room_for(self):
+        self.stall_on_big()
+        self.load("big", 12 * MIB)
+        self.nodes.wait("the advice", lambda: self.says("for a snapshot"))
+        self.assertTrue(self.nodes.log_lines(self.full, 0, "enlarge the volume"))
+        self.drop_frees()
+
+    def test_it_takes_a_snapshot_after_a_drop_that_it_cannot_apply(self):
+        self.stall_on_big()
+        self.drop_frees()
 
 
 class ClusterStatements(Statements):

@@ -370,6 +370,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     struct pending_write *pending = (struct pending_write *)r;
     struct ingest *in = pending->ingest;
     pending->ingest = NULL;
+    in->may_have_stored |= reply->code == ERR_OK;
     in->has_stored_clock |= reply->code == ERR_OK && line_batch_counts(in->batch)->uses_clock;
     write_losses_add(&in->batch_losses, &reply->result.losses);
     loss_account_tally(&reply->result.losses, in->catalog, (struct bytes){0}, &in->batch_tally);
@@ -512,6 +513,7 @@ static void done_records(void *owner)
         return;
     }
     in->call.partial_effect |= r->batch.may_have_stored;
+    in->may_have_stored |= r->batch.may_have_stored;
     if (r->err.code != ERR_OK) {
         in->err = r->err;
         advance(in, FAILING);
@@ -607,6 +609,11 @@ static void fail(struct ingest *in)
 {
     const struct err *e = &in->err;
     CHECK(e->code != ERR_OK);
+    if (e->code == ERR_NO_SPACE && in->may_have_stored) {
+        const struct err full = *e;
+        (void)err_set(&in->err, full.code, "%s; some rows of this request may be stored already",
+                      full.text);
+    }
     if (!call_is_open(&in->call) || in->request.caller != NULL ||
         !service_account_failure(&in->call, in->options.database, table_of(&in->request),
                                  e->code)) {

@@ -79,6 +79,7 @@ struct ingest {
     /* The results of the batches that have ended. */
     struct ingest_refusals refusals; /* followed by those of the current batch */
     size_t refusals_before;          /* how many precede the current batch */
+    bool may_have_stored;            /* some rows stay even if the request fails */
     struct write_losses losses;
     struct write_tally tally;
     struct line_span *spans; /* the text that is left for INSERTING */

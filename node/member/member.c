@@ -336,6 +336,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         tier_mover_tick(m);
         member_kept_tick(m);
         member_checkpoint_tick(m);
+        member_relief_tick(m);
         member_compaction_tick(m);
         member_retention_tick(m);
         member_series_tick(m);

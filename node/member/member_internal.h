@@ -20,6 +20,7 @@
 #include "node/member/checkpoint/member_compaction.h"
 #include "node/member/checkpoint/member_erasure.h"
 #include "node/member/checkpoint/member_keys.h"
+#include "node/member/checkpoint/member_relief.h"
 #include "node/member/checkpoint/member_retention.h"
 #include "node/member/checkpoint/member_rollups.h"
 #include "node/member/checkpoint/member_series.h"
@@ -150,6 +151,7 @@ struct member {
     struct member_upgrade upgrade;
 
     /* checkpoint/ */
+    struct member_relief relief;
     struct member_schedule schedule;
     struct member_checkpointer checkpointer;
     struct member_compaction compaction;

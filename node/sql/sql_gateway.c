@@ -275,6 +275,17 @@ static void start_errand(struct sql_channel *c)
     errand->start(errand, c->gateway->owner);
 }
 
+static void answer_checkpointed(struct sql_channel *c)
+{
+    const struct member *m = c->gateway->member;
+    bool durable = member_checkpoint_complete_index(m) >= c->request->index_min;
+    struct err e = {.code = ERR_OK};
+    if (!durable && member_checkpoint_check_space(m, &e) == ERR_OK) {
+        (void)err_set(&e, ERR_UNAVAILABLE, "this node is still writing the checkpoint");
+    }
+    answer(c, e.code, e.text);
+}
+
 static void ask(struct sql_channel *c)
 {
     struct member *m = c->gateway->member;
@@ -302,11 +313,9 @@ static void ask(struct sql_channel *c)
     case SQL_REQUEST_CHECKPOINT:
         member_checkpoint_at_leader(m, &c->member_request);
         break;
-    case SQL_REQUEST_CHECKPOINTED: {
-        bool durable = member_checkpoint_complete_index(m) >= r->index_min;
-        answer(c, durable ? ERR_OK : ERR_UNAVAILABLE, "this node is still writing the checkpoint");
+    case SQL_REQUEST_CHECKPOINTED:
+        answer_checkpointed(c);
         break;
-    }
     case SQL_REQUEST_STATUS:
         c->gateway->cluster_status(c->gateway->owner, r->voters_only, done_status, c);
         break;

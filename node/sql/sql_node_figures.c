@@ -210,6 +210,15 @@ static void read_kept(struct member *m, void *figures)
     f->pin = f->pin_index != 0 ? member_kept_pin(m, f->pin_index) : NULL;
 }
 
+static void read_space(struct member *m, void *figures)
+{
+    struct sql_space_figures *f = figures;
+    if (f->retries && member_checkpoint_lacks_space(m)) {
+        member_checkpoint_again(m);
+    }
+    f->err.code = member_checkpoint_check_space(m, &f->err);
+}
+
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_SLOT] = {.on_loop = read_slot},
     [SQL_FIGURES_NODE] = {.on_loop = read_progress},
@@ -219,6 +228,7 @@ static const struct sql_figures_source sources[SQL_FIGURES_END] = {
     [SQL_FIGURES_TIER] = {.on_loop = read_tier},
     [SQL_FIGURES_ERASURE] = {.on_loop = read_erasure},
     [SQL_FIGURES_KEPT] = {.on_loop = read_kept},
+    [SQL_FIGURES_SPACE] = {.on_loop = read_space},
 };
 
 const struct sql_figures_source *sql_node_figures_source(unsigned kind)

@@ -322,6 +322,22 @@ TEST(wal, a_reset_begins_anew_behind_a_snapshot)
     fixture_deinit(&f);
 }
 
+TEST(wal, a_snapshot_supersedes_the_log_on_a_full_disk)
+{
+    struct fixture f;
+    uint64_t term = 0;
+    open_raft(&f);
+    fixture_fill(&f, 1, 100, 1, 4000); /* several segments */
+    fake_disk_set_capacity(f.disk, fake_disk_used(f.disk));
+    EXPECT_ERR(wal_reset(f.wal, 1000, 7, &f.err), ERR_NO_SPACE);
+    REQUIRE_OK(wal_supersede(f.wal, 1000, 7, &f.err));
+    REQUIRE_OK(fixture_kill_and_open(&f));
+    EXPECT_UINT(wal_index_first(f.wal), 1001);
+    EXPECT(wal_term_at(f.wal, 1000, &term));
+    EXPECT_UINT(term, 7);
+    fixture_deinit(&f);
+}
+
 TEST(wal, a_mark_states_the_durable_position_once)
 {
     struct fixture f;

@@ -13,7 +13,8 @@ static void vacuum_for_space(struct member *m)
 {
     struct member_autovacuum *a = &m->autovacuum;
     struct err e;
-    if (!member_disk_space_is_low(m) && member_disk_space_of_majority(m, &e) == ERR_OK) {
+    if (!member_disk_space_is_low(m) && !member_disk_space_of_peer_is_low(m) &&
+        member_disk_space_of_majority(m, &e) == ERR_OK) {
         a->causes = 0;
         a->causes_index = 0;
         return;

@@ -19,6 +19,7 @@
 enum {
     RETRY_MS = 1000,
     SKEW_MS = 1000, /* how much later than the leader's a follower's checkpoint interval may end */
+    SPACE_WAIT_MS = 3000, /* how long requests wait for a checkpoint that lacks space */
     KEEP_CHECKPOINTS = 4,
     /* Limit on attempts at one checkpoint; each usually finds another corrupt part. */
     TRIES_MAX = 1000,
@@ -133,6 +134,7 @@ static void take_start(struct member *m, const struct hard_state *hard)
 static void wait_for_space(struct member *m, struct checkpoint_job *c)
 {
     if (c->retry.pause_ms == 0) {
+        m->checkpointer.lacked_space_ms = m->now_ms;
         log_warn(m->log, "node", "checkpoint-waits", "reason=\"%s\"", c->err.text);
     }
     CHECK(m->checkpointer.blocked == NULL);
@@ -353,6 +355,7 @@ static void done_write(struct job *job)
     } else if (c->code != ERR_OK) {
         fail_checkpoint(m, c);
     } else if (c->whole) {
+        m->checkpointer.lacked_space_ms = 0;
         name(m, c);
     } else {
         m->checkpointer.paused = c;
@@ -381,8 +384,16 @@ bool member_checkpoint_lacks_space(const struct member *m)
     return m->checkpointer.blocked != NULL && m->checkpointer.blocked->code == ERR_NO_SPACE;
 }
 
+enum err_code member_checkpoint_check_space(const struct member *m, struct err *e)
+{
+    bool lasts = member_checkpoint_lacks_space(m) &&
+                 m->now_ms >= m->checkpointer.lacked_space_ms + SPACE_WAIT_MS;
+    return lasts ? member_disk_space_refuse_checkpoint(m, e) : ERR_OK;
+}
+
 void member_checkpoint_close(struct member *m)
 {
+    m->checkpointer.lacked_space_ms = 0;
     m->checkpointer.index_previous =
         0; /* installing a peer's snapshot removes all of our checkpoints */
     m->checkpointer.index_fetched = 0;
@@ -517,6 +528,10 @@ void member_checkpoint_tick(struct member *m)
     clean_between(m);
     if (member_checkpoint_lacks_space(m) && is_time_again(m)) {
         member_checkpoint_again(m);
+    }
+    struct err e;
+    if (member_checkpoint_check_space(m, &e) != ERR_OK) {
+        member_reply_list(&m->schedule.requests, e.code, e.text);
     }
     member_checkpoint_resume(m);
     member_schedule_tick(m);

@@ -30,11 +30,12 @@ struct member_checkpointer {
     /* The checkpoint that a corrupt part or a full disk blocks; NULL: none. */
     struct checkpoint_job *blocked;
     uint64_t started_ms;
-    size_t frozen_size;      /* bytes of rows in memory when the checkpoint began */
-    uint64_t index_complete; /* the newest checkpoint when the running one began */
-    uint64_t index_previous; /* the checkpoint before the newest, kept for transfers */
-    uint64_t index_fetched;  /* an older checkpoint, kept for a slow transfer; 0: none */
-    uint64_t index_backup;   /* the checkpoint that is kept while a backup copies it; 0: none */
+    uint64_t lacked_space_ms; /* when the running checkpoint first found the disk full; 0: never */
+    size_t frozen_size;       /* bytes of rows in memory when the checkpoint began */
+    uint64_t index_complete;  /* the newest checkpoint when the running one began */
+    uint64_t index_previous;  /* the checkpoint before the newest, kept for transfers */
+    uint64_t index_fetched;   /* an older checkpoint, kept for a slow transfer; 0: none */
+    uint64_t index_backup;    /* the checkpoint that is kept while a backup copies it; 0: none */
     bool files_left;   /* transfers or scans may have kept files that the next checkpoint removes */
     uint64_t clean_ms; /* before this time, a full disk triggers no further cleanup */
     bool clean_wanted; /* see member_checkpoint_clean() */
@@ -57,6 +58,8 @@ void member_checkpoint_resume(struct member *m);
 void member_checkpoint_again(struct member *m);
 /* A checkpoint is blocked by a full disk. */
 bool member_checkpoint_lacks_space(const struct member *m);
+/* Returns ERR_NO_SPACE, and what to do, if that has lasted too long for a cleanup to cure it. */
+MUST_CHECK enum err_code member_checkpoint_check_space(const struct member *m, struct err *e);
 /* Abandons a paused or blocked checkpoint. */
 void member_checkpoint_close(struct member *m);
 /* There are files that the next checkpoint would remove. */

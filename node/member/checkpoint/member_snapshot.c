@@ -28,6 +28,7 @@ enum {
     SILENT_MS = 5000,
     /* After this many corrupt files from a peer, it is notified and no longer asked. */
     BAD_FILES_MAX = 2,
+    SPACE_MARGIN_SIZE = 64 * LIMIT_KIB, /* for directories and the last blocks of files */
 };
 
 enum install_state { INSTALL_MANIFEST, INSTALL_FILES, INSTALL_SWAP, INSTALL_SWAPPING };
@@ -42,6 +43,8 @@ struct install {
     uint64_t index;
     uint64_t term;
     bool for_repair;
+    bool for_space; /* see member_install_for_space() */
+    struct install_space space;
     uint64_t token;  /* identifies the outstanding request, also across resends; 0: none */
     uint64_t ask_ms; /* when to send or resend the request */
     /* When 'giver' last responded; if in the future, the earliest time to ask it again. */
@@ -104,6 +107,15 @@ void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, ui
     m->snapshot.install = t;
     member_apply_clear(m);
     member_set_message(m, "installing a snapshot at index %" PRIu64 " from a peer", index);
+}
+
+void member_install_for_space(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
+                              struct install_space space)
+{
+    CHECK(m->replica == NULL);
+    member_install_start(m, peer_id, index, term, false);
+    m->snapshot.install->for_space = true;
+    m->snapshot.install->space = space;
 }
 
 void member_install_close(struct member *m)
@@ -182,12 +194,13 @@ static void tell_peer(struct member *m, struct install *t)
 static void abandon(struct member *m, const char *why)
 {
     bool for_repair = m->snapshot.install->for_repair;
+    bool for_space = m->snapshot.install->for_space;
     log_warn(m->log, "node", "install-abandoned", "index=%" PRIu64 " reason=\"%s\"",
              m->snapshot.install->index, why);
     member_install_close(m);
     if (for_repair) {
         member_repair_installed(m, 0, 0);
-    } else if (m->state == MEMBER_RUNNING && member_raft_stop(m)) {
+    } else if (for_space || (m->state == MEMBER_RUNNING && member_raft_stop(m))) {
         member_raft_load(m);
     }
 }
@@ -331,10 +344,11 @@ static void work_files(struct job *job)
 }
 
 /* Schedules a retry when the disk is full (safety-rules.md H1) or a local file has vanished. An
- * install without a file list has not begun yet, and is abandoned instead. */
+ * install without a file list has not begun yet, and is abandoned instead. So is one for which the
+ * replica was stopped, because the node must vote. */
 static void wait_for_space(struct member *m, struct install *t, const char *why)
 {
-    if (t->files == NULL) {
+    if (t->files == NULL || t->for_space) {
         abandon(m, why);
         return;
     }
@@ -353,6 +367,24 @@ static void take_progress(struct member *m, struct install *t, const struct inst
         report_corrupt(m, t);
         refuse(t);
     }
+}
+
+/* Abandons an install for space that does not fit, before it has fetched a part. */
+static bool refuse_if_too_large(struct member *m, const struct install *t)
+{
+    if (!t->for_space || t->state != INSTALL_MANIFEST) {
+        return false;
+    }
+    struct tsdb_install_progress p = tsdb_install_progress(t->files);
+    uint64_t size = p.size - p.size_done + t->manifest.size + t->space.extra + SPACE_MARGIN_SIZE;
+    if (size <= t->space.free) {
+        return false;
+    }
+    struct err e;
+    member_relief_refused(m, t->index, size);
+    (void)member_disk_space_refuse_snapshot(m, t->space.free, &e);
+    abandon(m, e.text);
+    return true;
 }
 
 static void done_files(struct job *job)
@@ -375,6 +407,8 @@ static void done_files(struct job *job)
             wait_for_space(m, t, j->err.text);
         } else if (j->code != ERR_OK) {
             member_fail(m, "snapshot from a peer: %s", j->err.text);
+        } else if (refuse_if_too_large(m, t)) {
+            CHECK(!member_is_installing(m));
         } else if (j->more) {
             if (t->state != INSTALL_FILES) {
                 t->giver = 0;
@@ -382,6 +416,8 @@ static void done_files(struct job *job)
             t->state = INSTALL_FILES;
             take_progress(m, t, j);
             request_current_file(m, t);
+        } else if (t->for_space && t->term != 0 && t->term != j->term) {
+            abandon(m, "it contradicts a committed entry"); /* the replica handles that (A12) */
         } else {
             t->state = INSTALL_SWAP;
             t->index = j->index;
@@ -481,9 +517,10 @@ static enum err_code swap_log(struct install_job *j, struct err *e)
     struct log_map map;
     log_map_take(&map, w);
     struct log_view view = log_map_view(&map);
-    bool keep = j->install->for_repair && repair_keeps_later(&view, index, term);
+    bool keep =
+        (j->install->for_repair || j->install->for_space) && repair_keeps_later(&view, index, term);
     log_map_deinit(&map);
-    return keep ? wal_cut(w, index, term, e) : wal_reset(w, index, term, e);
+    return keep ? wal_cut(w, index, term, e) : wal_supersede(w, index, term, e);
 }
 
 static void work_swap_log(struct job *job)
@@ -534,6 +571,7 @@ static void installed(struct member *m, const struct install *t)
     uint64_t index = t->index;
     uint64_t term = t->term;
     bool for_repair = t->for_repair;
+    bool for_space = t->for_space;
     log_info(m->log, "node", "installed", "index=%" PRIu64 " bytes=%" PRIu64, index, t->bytes);
     member_install_close(m);
     member_set_message(m, "%s", "");
@@ -544,6 +582,8 @@ static void installed(struct member *m, const struct install *t)
     }
     if (for_repair) {
         member_repair_installed(m, index, term);
+    } else if (for_space) {
+        member_raft_load(m);
     } else {
         struct event ev = {.type = EVENT_INSTALLED, .index = index, .term = term};
         (void)member_raft_step(m, &ev, NULL);

@@ -25,6 +25,16 @@ struct member_snapshots {
 /* Fetches checkpoint 'index', or a newer one, and installs it. */
 void member_install_start(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
                           bool for_repair);
+
+struct install_space {
+    uint64_t free;  /* bytes on the disk */
+    uint64_t extra; /* bytes that the install needs beside the files of the checkpoint */
+};
+
+/* Installs the peer's checkpoint 'index' if it fits, while the Raft replica is stopped. Loads the
+ * log afterwards, whatever the outcome. 'term' is that of our committed entry at 'index', or 0. */
+void member_install_for_space(struct member *m, uint64_t peer_id, uint64_t index, uint64_t term,
+                              struct install_space space);
 void member_fetch_response(struct member *m, uint64_t peer_id,
                            const Tidemark__Peer__V1__FetchAnswer *answer);
 void member_install_tick(struct member *m);

@@ -187,9 +187,7 @@ static int compare_falling(const void *a, const void *b)
     return x < y ? 1 : x > y ? -1 : 0;
 }
 
-/* Whether a majority of voters, not counting this node, has exactly the same checkpoint as peer
- * 'p'. */
-static bool is_of_majority(const struct member *m, const struct peer *p)
+bool member_checkpoint_is_of_majority(const struct member *m, const struct peer *p)
 {
     size_t same = 0;
     for (size_t i = 0; i < m->configuration.count; i++) {
@@ -216,7 +214,7 @@ uint64_t member_checkpoint_majority(const struct member *m)
         const struct peer *p = member_peer_find(m, s->id);
         held[count] =
             s->id == member_hard(m)->directory_id ? member_control(m)->checkpoint_index : 0;
-        if (p != NULL && (!p->differs || is_of_majority(m, p))) {
+        if (p != NULL && (!p->differs || member_checkpoint_is_of_majority(m, p))) {
             held[count] = p->checkpoint_index;
         }
         count++;
@@ -302,6 +300,24 @@ void member_truncate_logs(struct member *m)
     if (held && first > 1 && replica_term_at(m->replica, first - 1, &term)) {
         submit_truncate(m, STORAGE_RAFT, first - 1, term);
     }
+}
+
+uint64_t member_truncate_reach_if_halted(struct member *m)
+{
+    uint64_t reach = reach_of_majority(m, member_checkpoint_majority(m));
+    if (m->settings.segments_kept > 0) {
+        uint64_t kept = m->checkpointer.truncation.holds.kept_index;
+        (void)lower(&reach, kept > 0 ? kept - 1 : 0);
+    }
+    (void)lower(&reach, archiver_truncation_max(m, false));
+    return reach;
+}
+
+void member_truncate_stopped(struct member *m, uint64_t index, uint64_t term)
+{
+    CHECK(m->replica == NULL);
+    CHECK(index <= member_checkpoint_majority(m));
+    submit_truncate(m, STORAGE_RAFT, index, term);
 }
 
 bool member_truncate_is_possible(struct member *m)

@@ -31,6 +31,13 @@ struct member_truncation {
 
 /* The highest checkpoint that a majority of voters has durable; 0: none. */
 uint64_t member_checkpoint_majority(const struct member *m);
+struct peer;
+/* Whether a majority of voters, not counting this node, has exactly the same checkpoint as 'p'. */
+bool member_checkpoint_is_of_majority(const struct member *m, const struct peer *p);
+/* How far the Raft log may be truncated if none is kept for slow replicas; 0: not at all. */
+uint64_t member_truncate_reach_if_halted(struct member *m);
+/* Truncates the Raft log on disk up to such an index. The replica must be stopped. */
+void member_truncate_stopped(struct member *m, uint64_t index, uint64_t term);
 /* Truncates the local WAL at the checkpoint, and the Raft log on disk as far as the replica has in
  * memory. */
 void member_truncate_logs(struct member *m);

@@ -43,6 +43,12 @@ struct measure_job {
     struct storage_room found;
 };
 
+/* Whether this node admits the writes, and so can refuse them. */
+static bool decides(const struct member *m)
+{
+    return m->state == MEMBER_STANDALONE || member_is_leader(m);
+}
+
 /* --- measuring --- */
 
 static void work_measure(struct job *job)
@@ -99,8 +105,7 @@ static void done_measure(struct job *job)
         struct err e;
         /* A follower reports a full disk one segment early, so that it can store the entries that
          * are in flight when the leader learns of it. */
-        bool decides = m->state == MEMBER_STANDALONE || member_is_leader(m);
-        note_low(m, member_disk_space_for(m, decides ? 0 : (size_t)r->found.unit, &e) != ERR_OK);
+        note_low(m, member_disk_space_for(m, decides(m) ? 0 : (size_t)r->found.unit, &e) != ERR_OK);
         refuse_reads(m);
     }
     mem_free(r);
@@ -195,9 +200,12 @@ void member_disk_space_tick(struct member *m)
         r->member = m;
         r->cleanup_count = m->disk_space.cleanup_count;
         /* Preallocating ahead takes one more segment for each log. Once it is on, that space is
-         * already allocated and is not counted again. */
-        m->disk_space.ahead = member_disk_space_beside(
-            m, m->disk_space.ahead ? 0 : 2 * m->disk_space.measured.segment);
+         * already allocated and is not counted again. Recycled segments stay while it is on, so it ends
+         * at a follower's earlier limit too. */
+        bool is_full_follower = m->disk_space.low && !decides(m);
+        m->disk_space.ahead = !is_full_follower &&
+                              member_disk_space_beside(
+                                  m, m->disk_space.ahead ? 0 : 2 * m->disk_space.measured.segment);
         r->ahead = m->disk_space.ahead;
         m->disk_space.measuring = true;
         m->disk_space.appended_before = m->disk_space.appended;
@@ -310,6 +318,29 @@ enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e
                    storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
 }
 
+enum err_code member_disk_space_refuse_checkpoint(const struct member *m, struct err *e)
+{
+    uint64_t free_size = m->disk_space.measured.free;
+    uint64_t more = missing(m, 0); /* 0 under a quota, or if the parts outgrow their estimate */
+    /* A follower may still get past a drop with a snapshot. */
+    return err_set(e, ERR_NO_SPACE,
+                   "disk full: a checkpoint waits for disk space; %s needs %s%" PRIu64
+                   " bytes free, has %" PRIu64
+                   "; %senlarge the volume or remove other programs' files",
+                   storage_dir(m->storage), more > 0 ? "" : "more than ", free_size + more,
+                   free_size, decides(m) ? "removing rows frees nothing before it, so " : "");
+}
+
+enum err_code member_disk_space_refuse_snapshot(const struct member *m, uint64_t free_size,
+                                                struct err *e)
+{
+    return err_set(e, ERR_NO_SPACE,
+                   "disk full: this node cannot catch up; for a snapshot, %s needs %" PRIu64
+                   " bytes free, has %" PRIu64 "; drop recent data, enlarge the volume, or "
+                   "restart this node with an empty directory",
+                   storage_dir(m->storage), member_relief_size_needed(m), free_size);
+}
+
 enum err_code member_disk_space_of_majority(const struct member *m, struct err *e)
 {
     size_t others = 0; /* other voters that have disk space, as far as we know */
@@ -369,16 +400,19 @@ bool member_disk_space_wants_checkpoint(const struct member *m)
 
 void member_disk_space_message(const struct member *m, char *dst, size_t size)
 {
-    if (m->disk_space.low) {
+    struct err e;
+    const char *refused = m->disk_space.low ? "; writes are refused" : "";
+    if (m->disk_space.low && member_relief_size_needed(m) > m->disk_space.measured.free) {
+        (void)member_disk_space_refuse_snapshot(m, m->disk_space.measured.free, &e);
+        (void)snprintf(dst, size, "%s%s", e.text, refused);
+    } else if (member_checkpoint_lacks_space(m)) {
+        (void)member_disk_space_refuse_checkpoint(m, &e);
+        (void)snprintf(dst, size, "%s%s", e.text, refused);
+    } else if (m->disk_space.low) {
         (void)snprintf(dst, size,
                        "disk full: writes are refused; %s needs %" PRIu64
                        " bytes free, has %" PRIu64,
                        storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
-    } else if (member_checkpoint_lacks_space(m)) {
-        (void)snprintf(dst, size,
-                       "disk full: a checkpoint waits for disk space, and all changes will wait "
-                       "after the next one; free space in %s",
-                       storage_dir(m->storage));
     } else {
         member_memory_message(m, dst, size);
     }

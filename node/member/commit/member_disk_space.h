@@ -54,6 +54,11 @@ void member_disk_space_appended(struct member *m, size_t payload_size);
 /* Whether a change of that size fits. ERR_NO_SPACE names the directory and the
  * space needed. */
 MUST_CHECK enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e);
+/* These return ERR_NO_SPACE, with the space that is needed and what the operator must do. The first
+ * is for a checkpoint that waits, and the second for the snapshot of a halted follower. */
+enum err_code member_disk_space_refuse_checkpoint(const struct member *m, struct err *e);
+enum err_code member_disk_space_refuse_snapshot(const struct member *m, uint64_t free_size,
+                                                struct err *e);
 /* Checks on the leader that a majority has disk space. An entry that no majority can store would
  * block all later ones, even those that free space. ERR_NO_SPACE names a full node. */
 MUST_CHECK enum err_code member_disk_space_of_majority(const struct member *m, struct err *e);

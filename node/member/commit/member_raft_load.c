@@ -130,7 +130,7 @@ static enum err_code begin_load(struct load_job *l, struct err *e)
     }
     struct wal *w = storage_wal(s, STORAGE_RAFT);
     if (log_is_void(w, l->snapshot_index, l->snapshot_term)) {
-        enum err_code code = wal_reset(w, l->snapshot_index, l->snapshot_term, e);
+        enum err_code code = wal_supersede(w, l->snapshot_index, l->snapshot_term, e);
         if (code != ERR_OK) {
             return code;
         }

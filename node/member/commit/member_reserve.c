@@ -114,11 +114,13 @@ enum err_code member_reserve_admit(struct member *m, const struct command *comma
     out->use = space_use_of(catalog, command);
     out->size = wal_record_room(command->body.size);
     catalog_unref(catalog);
-    if (out->use == SPACE_USE_GROWS || is_useless_refresh(m, command)) {
-        return refuse(e, "", DROPS_WORK);
-    }
     renew(m);
-    return ration(m, command, out, e);
+    bool grows = out->use == SPACE_USE_GROWS || is_useless_refresh(m, command);
+    enum err_code code = grows ? refuse(e, "", DROPS_WORK) : ration(m, command, out, e);
+    /* No drop helps while a checkpoint waits. */
+    return code != ERR_OK && member_checkpoint_lacks_space(m)
+               ? member_disk_space_refuse_checkpoint(m, e)
+               : code;
 }
 
 void member_reserve_draw(struct member *m, struct reserve_draw draw)

@@ -22,6 +22,7 @@ enum sql_figures_kind {
     SQL_FIGURES_ERASURE, /* struct sql_erasure_figures */
     SQL_FIGURES_CLOCK,   /* struct sql_clock_figures */
     SQL_FIGURES_KEPT,    /* struct sql_kept_figures */
+    SQL_FIGURES_SPACE,   /* struct sql_space_figures */
     SQL_FIGURES_END
 };
 
@@ -76,6 +77,11 @@ struct sql_log_figures {
 struct sql_clock_figures {
     uint64_t voters_ms;
     uint64_t trusted_ms; /* the time used for retention */
+};
+
+struct sql_space_figures {
+    bool retries;   /* input: a checkpoint that waits for disk space tries again now */
+    struct err err; /* ERR_NO_SPACE if it still waits */
 };
 
 struct sql_slot_figures {

@@ -20,7 +20,7 @@
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
-enum { POLL_MS = 10, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
+enum { POLL_MS = 10, SPACE_MS = 1000, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
 
 struct vacuum_tree {
     struct vacuum_order order;
@@ -331,6 +331,8 @@ struct watch {
     uint64_t stalled_ms; /* when to warn that the vacuum has stalled */
     uint64_t progress_ms;
     uint64_t thawing_ms; /* when to check next whether the download of cold parts is blocked */
+    uint64_t space_ms;   /* when to check next whether a checkpoint lacks disk space */
+    bool has_retried;
 };
 
 static struct stored_amount freed_of(const struct tsdb_view *view, const struct visit *visit)
@@ -379,6 +381,23 @@ static void tell_thawing(struct sql_execution *x, struct watch *w)
     }
 }
 
+/* Fails the statement if a checkpoint lacks space, because only the operator can end that wait. */
+static void check_space(struct sql_execution *x, struct watch *w)
+{
+    const struct sql_backend *b = x->backend;
+    uint64_t now_ms = b->monotonic_ms(b->self);
+    if (b->figures == NULL || now_ms < w->space_ms) {
+        return;
+    }
+    /* The operator may just have freed space. */
+    struct sql_space_figures f = {.retries = !w->has_retried};
+    w->has_retried = true;
+    w->space_ms = now_ms + SPACE_MS;
+    if (sql_figures_read(x->context, SQL_FIGURES_SPACE, &f) && f.err.code != ERR_OK) {
+        sql_fail_with(x->context, &f.err);
+    }
+}
+
 static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list visits)
 {
     const struct sql_backend *b = x->backend;
@@ -386,9 +405,11 @@ static bool await_end(struct sql_execution *x, uint64_t index, struct sql_list v
     struct watch w = {.progress_ms = b->monotonic_ms(b->self) + PROGRESS_MS};
     bool ended = false;
     w.thawing_ms = w.progress_ms;
+    w.space_ms = b->monotonic_ms(b->self) + SPACE_MS;
     while (!ended && (v->erases ? sql_erasure_can_go_on(x) : sql_continue(x->context))) {
         b->pause(b->self, POLL_MS);
         tell_thawing(x, &w);
+        check_space(x, &w);
         struct tsdb_view *view = pin(x, true);
         if (view != NULL) {
             ended = vacuum_state_has_done(view->version->vacuum, index, v->order.cold);
