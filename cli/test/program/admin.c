@@ -399,7 +399,7 @@ TEST(program_admin, hash_takes_no_node_for_another)
     const struct ran *r = RUN(fake_address(f, 0), "hash");
     EXPECT_INT(r->code, 3);
     EXPECT_STR(r->out, "name,index,hash\nn1,20,0123456789abcdef\nn2,,\n");
-    EXPECT_CONTAINS(r->err, "node n2: no response at 127.0.0.1:");
+    EXPECT_CONTAINS(r->err, "node n2: reached n1 at n2's address 127.0.0.1:");
     r = RUN(fake_endpoints(f), "hash");
     EXPECT_INT(r->code, 0);
     fake_close(f);
