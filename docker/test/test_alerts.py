@@ -36,8 +36,8 @@ def shortened_rules():
     rules = yaml.safe_load((DOCKER / "monitoring/alerts.yaml").read_text())
     for rule in rules["groups"][0]["rules"]:
         if "for" in rule:
-            minutes = int(rule["for"][:-1]) * {"m": 1, "h": 60}[rule["for"][-1]]
-            rule["for"] = f"{min(4 + 3 * minutes, 12)}s"
+            seconds = int(rule["for"][:-1]) * {"s": 1, "m": 60, "h": 3600}[rule["for"][-1]]
+            rule["for"] = f"{min(4 + seconds // 20, 12)}s"
     return rules
 
 
