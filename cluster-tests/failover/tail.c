@@ -319,6 +319,20 @@ static bool is_probed(struct cluster *c, void *context)
     return http_ask(cluster_http_port(c, p->node), "GET /readyz", &p->answer) == p->status;
 }
 
+/* A node can be unready for its lag before it has been without progress for long enough. */
+static bool says_no_progress(struct cluster *c, void *context)
+{
+    struct probe *p = context;
+    return is_probed(c, p) && strstr((const char *)p->answer.data, "makes no progress") != NULL;
+}
+
+static bool counts_as_stalled(struct cluster *c, void *context)
+{
+    struct probe *p = context;
+    return http_ask(cluster_http_port(c, p->node), "GET /metrics", &p->answer) == 200 &&
+           exposition_value(http_ask_body(&p->answer), "tidemark_stalled") > 0;
+}
+
 /* A full disk keeps the follower from storing what its leader sends. */
 TEST(tail, a_follower_that_makes_no_progress_is_not_ready)
 {
@@ -328,11 +342,9 @@ TEST(tail, a_follower_that_makes_no_progress_is_not_ready)
     struct load *l = load_open(&options, &writers, &c);
     struct probe probe = {.node = (cluster_wait_healthy(c) + 1) % 3, .status = 503};
     cluster_fault(c, probe.node, "room 0");
-    cluster_wait(c, is_probed, &probe, 0, "a follower that is stuck stays ready");
-    EXPECT_CONTAINS((const char *)probe.answer.data, "makes no progress");
+    cluster_wait(c, says_no_progress, &probe, 0, "a follower that is stuck does not say so");
     EXPECT(!cluster_wait_status(c, probe.node).healthy);
-    EXPECT_INT(http_ask(cluster_http_port(c, probe.node), "GET /metrics", &probe.answer), 200);
-    EXPECT_DOUBLE(exposition_value(http_ask_body(&probe.answer), "tidemark_stalled"), 1);
+    cluster_wait(c, counts_as_stalled, &probe, 0, "tidemark_stalled stays 0");
     load_drain(l, CLUSTER_WAIT_MS);
     cluster_fault(c, probe.node, NULL);
     probe.status = 200;
