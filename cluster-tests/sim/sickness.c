@@ -93,6 +93,7 @@ static void infect(struct node *n, struct node *other, const struct episode *e, 
         break;
     case SICK_CUT_LINK:
     case SICK_ONE_WAY:
+        CHECK(other != NULL);
         fake_net_block(w->net, n->number, other->number, e->kind == SICK_CUT_LINK || is_outbound,
                        w->now_us);
         fake_net_block(w->net, other->number, n->number, e->kind == SICK_CUT_LINK || !is_outbound,
@@ -332,6 +333,7 @@ static void begin(struct watch *t)
     if (e->victim == SICK_ALL_DISKS) {
         return;
     }
+    CHECK(w->node_count > 1);
     size_t others = w->node_count - 1;
     bool leads = e->victim == SICK_LEADER || e->victim == SICK_ANY_LEADER ||
                  (e->victim == SICK_SURVIVOR && random_chance(&w->random, 1, 3));
