@@ -351,7 +351,7 @@ class Stalls(Case):
 
 class StalledNode(Stalls):
     def test_writes_and_vacuum_name_the_checkpoint_that_waits(self):
-        advice = r"a checkpoint waits for disk space; \S+ needs \d+ bytes free.* enlarge the volume"
+        advice = r"needs \d+ bytes free.* a checkpoint waits for disk space;.* enlarge the volume"
         self.load("big", 2 * MIB)
         self.stall(0)
         self.sql("DROP TABLE big")

@@ -264,11 +264,12 @@ TEST(member, a_full_disk_refuses_writes_and_serves_again_when_there_is_room)
         code = solo_write(&s, ++time);
     }
     EXPECT(code == ERR_NO_SPACE);
-    EXPECT_CONTAINS(s.text, "disk full: a checkpoint waits for disk space; /data needs ");
+    EXPECT_CONTAINS(s.text, "disk full: /data needs ");
+    EXPECT_CONTAINS(s.text, "; a checkpoint waits for disk space; ");
     EXPECT(!s.stopped);
     EXPECT_INT(solo_count(&s), time - 1);
-    EXPECT_CONTAINS(member_status(s.member).message, "; /data needs ");
-    EXPECT_CONTAINS(member_status(s.member).message, "; writes are refused");
+    EXPECT_CONTAINS(member_status(s.member).message, "disk full: writes are refused; /data needs ");
+    EXPECT_CONTAINS(member_status(s.member).message, "; a checkpoint waits for disk space; ");
     EXPECT(member_status(s.member).healthy); /* it serves reads */
     fake_disk_set_capacity(s.disk, 0);
     solo_run(&s, ROOM_WAIT_MS);

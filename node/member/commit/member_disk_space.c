@@ -35,6 +35,9 @@ enum { STEP_SIZE = 256 * LIMIT_KIB, STEP_PAUSE_MS = 10 };
  * existing ones may be much smaller than their successors. */
 enum { MANIFESTS = 3 };
 
+#define WRITES_REFUSED "writes are refused; "
+#define CHECKPOINT_WAITS "a checkpoint waits for disk space; "
+
 struct measure_job {
     struct job job;
     struct member *member;
@@ -318,27 +321,41 @@ enum err_code member_disk_space_for(struct member *m, size_t size, struct err *e
                    storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
 }
 
-enum err_code member_disk_space_refuse_checkpoint(const struct member *m, struct err *e)
+/* Operators' scripts match how a refusal and the status begin. So the cause comes after the sizes,
+ * and 'state' before them. */
+static enum err_code describe_checkpoint(const struct member *m, const char *state,
+                                         const char *cause, struct err *e)
 {
     uint64_t free_size = m->disk_space.measured.free;
     uint64_t more = missing(m, 0); /* 0 under a quota, or if the parts outgrow their estimate */
     /* A follower may still get past a drop with a snapshot. */
     return err_set(e, ERR_NO_SPACE,
-                   "disk full: a checkpoint waits for disk space; %s needs %s%" PRIu64
-                   " bytes free, has %" PRIu64
-                   "; %senlarge the volume or remove other programs' files",
-                   storage_dir(m->storage), more > 0 ? "" : "more than ", free_size + more,
-                   free_size, decides(m) ? "removing rows frees nothing before it, so " : "");
+                   "disk full: %s%s needs %s%" PRIu64 " bytes free, has %" PRIu64
+                   "; %s%senlarge the volume or remove other programs' files",
+                   state, storage_dir(m->storage), more > 0 ? "" : "more than ", free_size + more,
+                   free_size, cause,
+                   decides(m) ? "removing rows frees nothing before it, so " : "");
+}
+
+static enum err_code describe_snapshot(const struct member *m, const char *state,
+                                       uint64_t free_size, struct err *e)
+{
+    return err_set(e, ERR_NO_SPACE,
+                   "disk full: %s%s needs %" PRIu64 " bytes free, has %" PRIu64
+                   "; this node cannot catch up without space for a snapshot; drop recent data, "
+                   "enlarge the volume, or restart this node with an empty directory",
+                   state, storage_dir(m->storage), member_relief_size_needed(m), free_size);
+}
+
+enum err_code member_disk_space_refuse_checkpoint(const struct member *m, struct err *e)
+{
+    return describe_checkpoint(m, "", CHECKPOINT_WAITS, e);
 }
 
 enum err_code member_disk_space_refuse_snapshot(const struct member *m, uint64_t free_size,
                                                 struct err *e)
 {
-    return err_set(e, ERR_NO_SPACE,
-                   "disk full: this node cannot catch up; for a snapshot, %s needs %" PRIu64
-                   " bytes free, has %" PRIu64 "; drop recent data, enlarge the volume, or "
-                   "restart this node with an empty directory",
-                   storage_dir(m->storage), member_relief_size_needed(m), free_size);
+    return describe_snapshot(m, "", free_size, e);
 }
 
 enum err_code member_disk_space_of_majority(const struct member *m, struct err *e)
@@ -401,21 +418,24 @@ bool member_disk_space_wants_checkpoint(const struct member *m)
 void member_disk_space_message(const struct member *m, char *dst, size_t size)
 {
     struct err e;
-    const char *refused = m->disk_space.low ? "; writes are refused" : "";
-    if (m->disk_space.low && member_relief_size_needed(m) > m->disk_space.measured.free) {
-        (void)member_disk_space_refuse_snapshot(m, m->disk_space.measured.free, &e);
-        (void)snprintf(dst, size, "%s%s", e.text, refused);
-    } else if (member_checkpoint_lacks_space(m)) {
-        (void)member_disk_space_refuse_checkpoint(m, &e);
-        (void)snprintf(dst, size, "%s%s", e.text, refused);
-    } else if (m->disk_space.low) {
-        (void)snprintf(dst, size,
-                       "disk full: writes are refused; %s needs %" PRIu64
-                       " bytes free, has %" PRIu64,
-                       storage_dir(m->storage), m->disk_space.needed, m->disk_space.measured.free);
-    } else {
+    bool is_low = m->disk_space.low;
+    uint64_t free_size = m->disk_space.measured.free;
+    if (!is_low && !member_checkpoint_lacks_space(m)) {
         member_memory_message(m, dst, size);
+        return;
     }
+    if (!is_low) {
+        (void)describe_checkpoint(m, CHECKPOINT_WAITS, "", &e);
+    } else if (member_relief_size_needed(m) > free_size) {
+        (void)describe_snapshot(m, WRITES_REFUSED, free_size, &e);
+    } else if (member_checkpoint_lacks_space(m)) {
+        (void)describe_checkpoint(m, WRITES_REFUSED, CHECKPOINT_WAITS, &e);
+    } else {
+        (void)err_set(&e, ERR_NO_SPACE,
+                      "disk full: " WRITES_REFUSED "%s needs %" PRIu64 " bytes free, has %" PRIu64,
+                      storage_dir(m->storage), m->disk_space.needed, free_size);
+    }
+    (void)snprintf(dst, size, "%s", e.text);
 }
 
 bool member_disk_space_is_low(const struct member *m)
