@@ -29,7 +29,7 @@ from nodes import Failure
 from peers import go_peer
 from report import Report, run
 from sql_clients import SqlClient, run_program
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from sql_queries import TAGS, time_text
 from versus_duckdb import DuckDB, answer_of, compare, finish_load, progress, usual
 from versus_states import Stored, measure_states

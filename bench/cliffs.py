@@ -19,7 +19,7 @@ from cliffs_subject import Subject
 from nodes import Failure
 from report import Report, chosen, run
 from sql_clients import SqlClient
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from versus_duckdb import answer_of, compare, copy_table, loading, progress, running_duckdb, usual
 from versus_states import Stored, measure_states
 

@@ -15,7 +15,7 @@ import growth_ranges
 import growth_shapes
 from nodes import Failure
 from report import Report, chosen, run
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from versus_duckdb import cpu_milliseconds
 
 SIZES, SIZES_QUICK = (1000, 10000), (400, 4000)

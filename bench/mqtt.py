@@ -12,7 +12,7 @@ import subprocess
 import sys
 import time
 
-from mqtt_nodes import MOSQUITTO, Broker, Message, Subscriber
+from testbed.mqtt_nodes import MOSQUITTO, Broker, Message, Subscriber
 from nodes import Cluster, Failure
 from report import Report, run
 from trials import started

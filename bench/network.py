@@ -22,11 +22,11 @@ import replication
 from fleet import post
 from load import Etcd, put_request, settle
 from nodes import WAIT_SECONDS, Failure
-from postgres import Postgres
+from testbed.postgres import Postgres
 from report import Report, chosen, run
-from slow_links import DistantCluster, SlowLinks
+from testbed.slow_links import DistantCluster, SlowLinks
 from sql_clients import run_program
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from tables import CLIENTS, in_turns
 
 COUNTING_MS, FAR_MS, NEAR_MS = 200, 30, 2

@@ -11,12 +11,12 @@ import time
 import urllib.parse
 
 import metrics_queries
-import shard_nodes
+from testbed import shard_nodes
 from metrics_load import HEADERS, Requests, record
 from nodes import Failure
 from peers import forget_peak, go_peer, memory_of, processor_seconds
 from report import Report, run, value_of
-from shard_nodes import API, MODES, Server, Shard
+from testbed.shard_nodes import API, MODES, Server, Shard
 
 SERIES, SECONDS = 1_000_000, 600
 QUICK_SCALE = 0.03

@@ -18,9 +18,9 @@ from failover import percentile
 from nodes import WAIT_SECONDS, Failure
 from open_load import OpenLoad, Send
 from report import Report, chosen, run
-from sick_nodes import cut_link, slow_syncs, starved
+from testbed.sick_nodes import cut_link, slow_syncs, starved
 from sick_systems import Etcd, Tidemark
-from slow_disk import HANG
+from testbed.slow_disk import HANG
 
 System = Tidemark | Etcd
 Fault = contextlib.AbstractContextManager[None]

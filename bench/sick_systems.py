@@ -23,9 +23,9 @@ from failover import EtcdServers, raw
 from load import put_request, write_request
 from nodes import WAIT_SECONDS, Failure
 from open_load import Refused, Send
-from sick_nodes import SickCluster
-from slow_disk import SlowDisk
-from slow_links import SlowLinks
+from testbed.sick_nodes import SickCluster
+from testbed.slow_disk import SlowDisk
+from testbed.slow_links import SlowLinks
 
 SCHEMA = """
 CREATE TABLE plain (v bigint PRIMARY KEY);

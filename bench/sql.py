@@ -24,10 +24,10 @@ from fleet_queries import FIGURES, SECOND, START, Ours
 from load import settle
 from nodes import Failure
 from peers import forget_peak, memory_of
-from postgres import Postgres
+from testbed.postgres import Postgres
 from report import Report, run
 from sql_clients import ClickHouse, SqlClient, run_program
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from sql_queries import (TAGS, Query, Row, compare, computed_queries, fleet_queries, parse_rows,
                          scan_rows, time_text, usual_milliseconds)
 from trials import Figures, Trial

@@ -10,10 +10,10 @@ import statistics
 import sys
 
 from nodes import Failure
-from postgres import Postgres
+from testbed.postgres import Postgres
 from report import Report, run
 from sql_clients import SqlClient, run_program
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
 ROWS_PER_SCALE = 100000
 CLIENTS = 8

@@ -23,7 +23,7 @@ from nodes import Failure
 from peers import go_peer
 from report import Report, run
 from sql_clients import SqlClient
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from versus_duckdb import DuckDB, answer_of, compare, copy_table, loading, progress, usual
 from versus_states import Stored, measure_states
 

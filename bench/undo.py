@@ -13,7 +13,7 @@ import time
 from nodes import Failure
 from report import Report, run
 from sql_clients import run_program
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from tables import CLIENTS, pgbench_rate
 
 FIELDS = 10

@@ -19,7 +19,7 @@ from load import settle
 from nodes import Failure
 from peers import go_peer
 from sql_clients import SqlClient
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
 TIMES_MAX, SECONDS = 9, 0.5  # of the repetitions of one query on one side
 TOLERANCE = 1e-9  # sums of doubles depend on their order

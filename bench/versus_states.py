@@ -18,7 +18,7 @@ from dataclasses import dataclass
 
 from report import Report
 from sql_clients import SqlClient
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 from versus_duckdb import DuckDB, answer_of, compare, progress, running_duckdb, timed
 
 ARRIVING_ROWS = 1000  # in one INSERT

@@ -223,7 +223,7 @@ cluster_python_test(console_large console/console_data.py BUSY SKIP_CODE LOCK ho
 # The manual: the demo and the SQL examples run, and the list of metrics is that of a node.
 cluster_python_test(demo manual/demo_keep.py BUSY TIMEOUT 300)
 cluster_python_test(manual.sql manual/manual_sql.py)
-cluster_python_test(manual.metrics ../scripts/metrics-page ARGS --check)
+cluster_python_test(manual.metrics ../scripts/generate/metrics-page ARGS --check)
 
 # How the soak test judges growth. The soak itself is a part of scripts/nightly.
 tidemark_add_ctest(check.soak_growth check 60

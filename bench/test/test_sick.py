@@ -19,9 +19,9 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "scripts")]
 
 from open_load import OpenLoad, Refused  # noqa: E402
-from sick_nodes import starved  # noqa: E402
-from slow_disk import HANG, SlowDisk  # noqa: E402
-from slow_links import SlowLinks  # noqa: E402
+from testbed.sick_nodes import starved  # noqa: E402
+from testbed.slow_disk import HANG, SlowDisk  # noqa: E402
+from testbed.slow_links import SlowLinks  # noqa: E402
 
 WAIT_SECONDS = 60
 SILENCE_SECONDS = 0.1  # a slow machine can only make a check for silence pass

@@ -17,7 +17,7 @@ from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose,
                            editor_text, go_to, literal, log_in, name, page, run, shoot)
 import demo
 import demo_load
-from browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, TAB
+from testbed.browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, TAB
 from harness import SqlCluster
 
 PASSWORD = "sécret:<b>"

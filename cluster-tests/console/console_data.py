@@ -15,7 +15,7 @@ from urllib.parse import urlencode
 
 from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose, download,
                            editor_text, go_to, page, run, shoot, type_into)
-from browser import CONTROL, ENTER, LAPTOP, PHONE
+from testbed.browser import CONTROL, ENTER, LAPTOP, PHONE
 from harness import SqlCluster, messages
 
 IS_FULL = "TIDEMARK_LARGE_TABLE" in os.environ

@@ -12,8 +12,8 @@ import pathlib
 import sys
 import unittest
 
-import browser
-from browser import CONTROL, ENTER, LAPTOP, PHONE, RELEASE, TAB
+from testbed import browser
+from testbed.browser import CONTROL, ENTER, LAPTOP, PHONE, RELEASE, TAB
 from harness import SKIPPED, take_programs
 
 if not browser.is_installed():

@@ -16,7 +16,7 @@ import sys
 import time
 
 from nodes import WAIT_SECONDS, Cluster, Failure, free_ports, tail
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
 __all__ = ["FULL", "ROOT", "RUN", "SKIPPED", "WAIT_SECONDS", "Cluster", "Failure", "SqlCluster",
            "await_server", "free_ports", "tail", "take_programs", "wait_until"]

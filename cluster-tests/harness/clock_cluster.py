@@ -6,7 +6,7 @@ import os
 import pathlib
 
 from nodes import Failure
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
 
 def remove_shared_memory(pid):

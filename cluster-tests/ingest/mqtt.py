@@ -15,7 +15,7 @@ import sys
 import time
 import unittest
 
-from mqtt_nodes import MOSQUITTO, Broker, Subscriber, packet
+from testbed.mqtt_nodes import MOSQUITTO, Broker, Subscriber, packet
 from harness import FULL, ROOT, SKIPPED, WAIT_SECONDS, SqlCluster, free_ports, take_programs
 from harness.receiver import Receiver
 

@@ -21,7 +21,7 @@ import time
 import unittest
 
 from harness import RUN, SKIPPED, WAIT_SECONDS, SqlCluster, messages, take_programs, web
-from mqtt_nodes import MOSQUITTO, Broker, Subscriber
+from testbed.mqtt_nodes import MOSQUITTO, Broker, Subscriber
 
 try:
     import psycopg

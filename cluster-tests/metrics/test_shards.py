@@ -20,10 +20,10 @@ import time
 import unittest
 import urllib.parse
 
-import shard_nodes
+from testbed import shard_nodes
 from harness import ROOT, SqlCluster, messages, take_programs, wait_until, web
 from prometheus import go_peer
-from shard_nodes import API, DATABASE, MODES, Shard
+from testbed.shard_nodes import API, DATABASE, MODES, Shard
 
 PROGRAMS = take_programs()
 THANOS, VMAGENT = go_peer("thanos"), go_peer("vmagent")

@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 from harness import SqlCluster, take_programs
-from mqtt_nodes import MOSQUITTO, Broker, Subscriber
+from testbed.mqtt_nodes import MOSQUITTO, Broker, Subscriber
 
 PROGRAMS = take_programs()
 PATIENCE_SECONDS = 40  # less than the keepalive of a connection needs

@@ -11,7 +11,7 @@ import unittest
 
 from harness import take_programs
 import psycopg
-from slow_links import DistantCluster
+from testbed.slow_links import DistantCluster
 
 PROGRAMS = take_programs()
 OK, SKIPPED = "COMMAND_OK", "PIPELINE_ABORTED"

@@ -21,7 +21,7 @@ import time
 
 from harness import web
 from harness.clock_cluster import ClockCluster
-from slow_links import DistantCluster
+from testbed.slow_links import DistantCluster
 
 ROUND_TRIP_MS = 5
 DAYS_MAX = 3600  # the certificates last no longer

@@ -7,7 +7,7 @@ import sys
 import unittest
 
 import fixture
-import postgres
+from testbed import postgres
 
 DRIVER = "/usr/share/java/postgresql.jar"
 # The column of the gin index by_meta has the type of its operator class only in PostgreSQL.

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 import fixture
-import postgres
+from testbed import postgres
 from harness import FULL, web
 
 SECONDS_MAX = 600

@@ -41,7 +41,7 @@ except ModuleNotFoundError as missing:
 import join_trees  # noqa: E402
 import match_joins  # noqa: E402
 import modes  # noqa: E402
-import postgres  # noqa: E402
+from testbed import postgres  # noqa: E402
 import range_joins  # noqa: E402
 import reports  # noqa: E402
 import scans  # noqa: E402

@@ -24,7 +24,7 @@ try:
 except ModuleNotFoundError as missing:
     print(f"skipped: {missing}; scripts/setup installs it")
     sys.exit(SKIPPED)
-import postgres  # noqa: E402
+from testbed import postgres  # noqa: E402
 from expressions import TEMPLATES, ZONES, Expressions  # noqa: E402
 from queries import AGGREGATES, GROUP_AGGREGATES, Generator, Query  # noqa: E402
 from tables import LOGS, METRICS, TABLES, Data  # noqa: E402

@@ -25,7 +25,7 @@ import keeping  # noqa: E402
 import metric_writes  # noqa: E402
 import mistakes  # noqa: E402
 import modes  # noqa: E402
-import postgres  # noqa: E402
+from testbed import postgres  # noqa: E402
 import relational.history  # noqa: E402
 import retiring  # noqa: E402
 import rollups  # noqa: E402

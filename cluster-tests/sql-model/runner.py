@@ -15,7 +15,7 @@ import answers
 import catalog_checks
 import grpc
 import modes
-import postgres
+from testbed import postgres
 import psycopg
 from expressions import ZONES
 from history import NODES

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Prometheus alert rules for nodes that are scraped under the job name "tidemark".
 # The nodes make the same checks themselves. Where they cannot compute a rule's expression, a
-# comment "node:" gives theirs. After a change, run scripts/health-checks, and
+# comment "node:" gives theirs. After a change, run scripts/generate/health-checks, and
 # promtool test rules alerts_test.yaml
 groups:
   - name: tidemark

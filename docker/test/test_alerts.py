@@ -26,7 +26,7 @@ PROGRAMS = os.path.abspath(sys.argv.pop(1))
 sys.path.insert(0, str(DOCKER.parent / "scripts"))
 
 from nodes import WAIT_SECONDS, free_ports  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from testbed.sql_nodes import SqlCluster  # noqa: E402
 
 SERIES = 100
 HEALTHY_SCRAPES = 15  # one a second: longer than every shortened "for"

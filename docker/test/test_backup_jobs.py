@@ -26,7 +26,7 @@ PROGRAMS = os.path.abspath(sys.argv.pop(1))
 sys.path += [str(ROOT / "scripts"), str(ROOT / "cluster-tests")]
 
 from harness import cloud_mock  # noqa: E402
-from sql_nodes import SqlCluster  # noqa: E402
+from testbed.sql_nodes import SqlCluster  # noqa: E402
 
 
 class Jobs(unittest.TestCase):

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The checks that a node makes of its own metrics. scripts/health-checks generates their table from
- * docker/monitoring/alerts.yaml. Nothing here does I/O. */
+/* The checks that a node makes of its own metrics. scripts/generate/health-checks generates their
+ * table from docker/monitoring/alerts.yaml. Nothing here does I/O. */
 #ifndef TIDEMARK_NODE_ALERTS_HEALTH_CHECK_H
 #define TIDEMARK_NODE_ALERTS_HEALTH_CHECK_H
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The health checks. scripts/health-checks generates them from docker/monitoring/alerts.yaml. */
+/* The health checks. scripts/generate/health-checks generates them from
+ * docker/monitoring/alerts.yaml. */
 #include "node/alerts/health_check.h"
 
 const struct health_check health_checks[] = {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compares functions and operators with PostgreSQL's recorded answers. scripts/record-sql-answers
- * describes the files and records them again. TIDEMARK_SQL_ANSWERS names another folder of them. */
+/* Compares functions and operators with PostgreSQL's recorded answers.
+ * scripts/generate/record-sql-answers describes the files and records them again.
+ * TIDEMARK_SQL_ANSWERS names another folder of them. */
 #include <stdlib.h>
 
 #include "base/mem.h"

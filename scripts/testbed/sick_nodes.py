@@ -17,9 +17,9 @@ import time
 from collections.abc import Iterable, Iterator
 from typing import Any, Protocol
 
-from slow_disk import SlowDisk
-from slow_links import SlowLinks
-from sql_nodes import SqlCluster
+from testbed.slow_disk import SlowDisk
+from testbed.slow_links import SlowLinks
+from testbed.sql_nodes import SqlCluster
 
 PERIOD_SECONDS = 0.1  # the default of a cgroup's CPU quota
 

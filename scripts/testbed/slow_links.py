@@ -21,7 +21,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from nodes import WAIT_SECONDS, Failure
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
 HOST = "127.0.0.1"
 READ_SIZE = 1 << 18
@@ -145,7 +145,8 @@ class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
 
     def __init__(self, targets: Sequence[str]) -> None:
         ports = [target.rpartition(":")[2] for target in targets]
-        self.process = subprocess.Popen([sys.executable, "-B", __file__, *ports], text=True,
+        self.process = subprocess.Popen([sys.executable, "-Bm", __name__, *ports], text=True,
+                                        cwd=pathlib.Path(__file__).resolve().parents[1],
                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.addresses = [f"{HOST}:{port}" for port in self.read_line().split()]
 

@@ -16,9 +16,9 @@ from collections.abc import Iterator, Sequence
 import yaml  # type: ignore[import]  # Debian has no stubs for it
 
 from nodes import WAIT_SECONDS, Failure, free_ports, tail
-from sql_nodes import SqlCluster
+from testbed.sql_nodes import SqlCluster
 
-SHIPPED = pathlib.Path(__file__).resolve().parents[1] / "docker/shards"
+SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "docker/shards"
 DATABASE = "metrics"
 API = f"/prometheus/{DATABASE}/api/v1/"
 MODES = ("local", "distributed")

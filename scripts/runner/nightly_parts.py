@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The parts of the nightly run. The first two numbers of a step are its minutes on two cores and
-its minimum of cases. scripts/test-nightly checks that the minutes fit a night."""
+its minimum of cases. scripts/tests/test-nightly checks that the minutes fit a night."""
 
 import os
 

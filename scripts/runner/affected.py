@@ -49,7 +49,7 @@ def affected_by(tree: Tree, files: list[File]) -> set[str]:
 
 
 def main() -> None:
-    tree = Tree(pathlib.Path(__file__).parent.parent)
+    tree = Tree(pathlib.Path(__file__).parents[2])
     base = os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree)
     paths = changed_files(tree, base) if base else set(tree.by_path)
     if tree.findings:
