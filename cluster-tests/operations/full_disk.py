@@ -266,6 +266,16 @@ class Space(Case):
         self.load()
         self.make_room(f"DELETE FROM big WHERE time < {OLD}", 200)
 
+    def test_a_vacuum_that_lacks_space_fails(self):
+        self.load()
+        self.sql(f"SELECT drop_chunks('big', to_timestamp({NOW - 60 * DAY + 20}))")
+        with self.assertRaisesRegex(psycopg.errors.DiskFull, r"rewriting parts needs up to \d+"):
+            self.sql("VACUUM FULL")
+        for i in range(self.count):
+            os.unlink(self.nodes.data(i) + ".fault")
+        self.sql("VACUUM FULL")
+        self.assertEqual(self.sql("SELECT count(*) FROM big"), 8 * 200 - 20)
+
     @unittest.skipUnless(FULL, "only with TIDEMARK_ROUNDS=full")
     def test_a_truncation_frees_the_space(self):
         self.load()

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "node/archive/archiver.h"
 #include "node/member/checkpoint/member_checkpoint.h"
+#include "node/member/checkpoint/member_compaction.h"
 #include "node/member/checkpoint/member_erasure.h"
 #include "node/member/commit/member_clock.h"
 #include "node/member/commit/member_log.h"
@@ -217,6 +218,7 @@ static void read_space(struct member *m, void *figures)
         member_checkpoint_again(m);
     }
     f->err.code = member_checkpoint_check_space(m, &f->err);
+    f->compaction.code = member_compaction_check_space(m, &f->compaction);
 }
 
 static const struct sql_figures_source sources[SQL_FIGURES_END] = {

@@ -256,16 +256,17 @@ void member_compaction_message(const struct member *m, char *dst, size_t size)
     }
 }
 
-/* Whether all awaited peers have disk space for the compaction. On a peer without it, a checkpoint
+/* Returns an awaited peer that lacks the disk space for the compaction, or NULL. There, a checkpoint
  * that includes the compaction would block, and so would all entries after the next checkpoint. */
-static bool peers_have_space(const struct member *m)
+static const struct peer *find_blocked_peer(const struct member *m)
 {
-    bool have = true;
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        have = have && !(member_peer_is_awaited(m, p) && p->compaction_blocked);
+        if (member_peer_is_awaited(m, p) && p->compaction_blocked) {
+            return p;
+        }
     }
-    return have;
+    return NULL;
 }
 
 bool member_compaction_is_in_the_way(const struct member *m)
@@ -282,8 +283,22 @@ bool member_compaction_is_stalled(const struct member *m)
     if (!c->progress.whole) {
         return c->is_too_large && !c->step_running;
     }
-    return !peers_have_space(m) &&
+    return find_blocked_peer(m) != NULL &&
            m->now_ms >= c->ended_ms + (c->ended_ms - c->started_ms) + PEER_PATIENCE_MS;
+}
+
+enum err_code member_compaction_check_space(const struct member *m, struct err *e)
+{
+    if (m->db == NULL || !member_compaction_is_stalled(m)) {
+        return ERR_OK;
+    }
+    const struct tsdb_compaction *t = &m->compaction.progress;
+    const struct peer *p = t->whole ? find_blocked_peer(m) : NULL;
+    return err_set(e, ERR_NO_SPACE,
+                   "disk full: rewriting parts needs up to %" PRIu64
+                   " more bytes free %s %s; enlarge the volume, or remove more rows",
+                   t->size_max, p != NULL ? "on node" : "in",
+                   p != NULL ? p->name : storage_dir(m->storage));
 }
 
 uint64_t member_compaction_that_joins(const struct member *m)
@@ -292,7 +307,7 @@ uint64_t member_compaction_that_joins(const struct member *m)
     if (m->db == NULL || index != tsdb_compaction_index(m->db)) {
         return 0; /* the currently planned compaction has not been started */
     }
-    bool can_repeat = peers_have_space(m) && !tier_mover_delays_merge(m);
+    bool can_repeat = find_blocked_peer(m) == NULL && !tier_mover_delays_merge(m);
     if (m->compaction.progress.whole) {
         return m->compaction.passed >= CHECKPOINTS_MAX || can_repeat ? index : 0;
     }

@@ -38,6 +38,8 @@ bool member_compaction_is_in_the_way(const struct member *m);
 bool member_compaction_lacks_space(const struct member *m);
 /* Whether this node or a peer cannot finish the compaction in the disk space that it has. */
 bool member_compaction_is_stalled(const struct member *m);
+/* Returns ERR_NO_SPACE if it is stalled, with the node that needs space. */
+MUST_CHECK enum err_code member_compaction_check_space(const struct member *m, struct err *e);
 /* Writes a status message if the compaction lacks disk space, or else "". */
 void member_compaction_message(const struct member *m, char *dst, size_t size);
 /* Returns the index of the compaction that a checkpoint proposed now would include; 0: none. */

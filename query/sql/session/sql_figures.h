@@ -80,8 +80,9 @@ struct sql_clock_figures {
 };
 
 struct sql_space_figures {
-    bool retries;   /* input: a checkpoint that waits for disk space tries again now */
-    struct err err; /* ERR_NO_SPACE if it still waits */
+    bool retries;          /* input: a checkpoint that waits for disk space tries again now */
+    struct err err;        /* ERR_NO_SPACE if it still waits */
+    struct err compaction; /* ERR_NO_SPACE if a node lacks the space for the planned compaction */
 };
 
 struct sql_slot_figures {

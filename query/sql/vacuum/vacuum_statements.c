@@ -20,7 +20,14 @@
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
-enum { POLL_MS = 10, SPACE_MS = 1000, PROGRESS_MS = 5000, STALLED_MS = 60 * 1000 };
+enum {
+    POLL_MS = 10,
+    SPACE_MS = 1000,
+    /* Longer than the leader needs to turn to other parts, and a full disk to get a checkpoint. */
+    BLOCKED_CHECKS_MAX = 15,
+    PROGRESS_MS = 5000,
+    STALLED_MS = 60 * 1000,
+};
 
 struct vacuum_tree {
     struct vacuum_order order;
@@ -330,8 +337,9 @@ struct watch {
     uint64_t generation; /* the memory tables' generation, which changes with each checkpoint */
     uint64_t stalled_ms; /* when to warn that the vacuum has stalled */
     uint64_t progress_ms;
-    uint64_t thawing_ms; /* when to check next whether the download of cold parts is blocked */
-    uint64_t space_ms;   /* when to check next whether a checkpoint lacks disk space */
+    uint64_t thawing_ms;    /* when to check next whether the download of cold parts is blocked */
+    uint64_t space_ms;      /* when to check next whether a checkpoint lacks disk space */
+    unsigned blocked_count; /* checks in a row at which the compaction lacked disk space */
     bool has_retried;
 };
 
@@ -381,7 +389,8 @@ static void tell_thawing(struct sql_execution *x, struct watch *w)
     }
 }
 
-/* Fails the statement if a checkpoint lacks space, because only the operator can end that wait. */
+/* Fails the statement if a checkpoint or the compaction lacks space, because only the operator can
+ * end that wait. */
 static void check_space(struct sql_execution *x, struct watch *w)
 {
     const struct sql_backend *b = x->backend;
@@ -393,8 +402,14 @@ static void check_space(struct sql_execution *x, struct watch *w)
     struct sql_space_figures f = {.retries = !w->has_retried};
     w->has_retried = true;
     w->space_ms = now_ms + SPACE_MS;
-    if (sql_figures_read(x->context, SQL_FIGURES_SPACE, &f) && f.err.code != ERR_OK) {
+    if (!sql_figures_read(x->context, SQL_FIGURES_SPACE, &f)) {
+        return;
+    }
+    w->blocked_count = f.compaction.code != ERR_OK ? w->blocked_count + 1 : 0;
+    if (f.err.code != ERR_OK) {
         sql_fail_with(x->context, &f.err);
+    } else if (w->blocked_count >= BLOCKED_CHECKS_MAX) {
+        sql_fail_with(x->context, &f.compaction);
     }
 }
 
