@@ -53,8 +53,6 @@ FAULTS = [
           "other rows", {"Race", "by site", "of site", "missing rows"}),
     Fault("purge-after-rewrite", NEW, "gRPC's purge just after a rewrite leaves no history.",
           HISTORY, {"purge", "via gRPC", "not frozen", "only stored rows"}),
-    Fault("foreign-view", "structure 2, first-week 10", "A warning names an unrelated view.",
-          "a needless warning", {"of an unrelated view with a start_offset"}),
     # --- history: definitions ---
     Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
           HISTORY, {"Convert", "USING", "frozen", "a blank column"}),

@@ -93,9 +93,12 @@ void rollup_count_change(const struct tsdb *db, const struct rollup_change *chan
                          struct write_losses *losses)
 {
     const struct rollup_state *s = rollups_find(db->versions.current->rollups, change->view_id);
-    if (change->action == ROLLUP_DELETE) {
-        rollup_count_followed_range(db, change->view_id,
-                                    (struct time_range){change->first, change->last}, losses);
+    struct table *view = NULL;
+    if (change->action == ROLLUP_DELETE &&
+        catalog_find(db->versions.current->catalog, change->database, change->view, &view, NULL) ==
+            ERR_OK) {
+        rollup_count_followed_range(db, view->id, (struct time_range){change->first, change->last},
+                                    losses);
     } else if (change->action == ROLLUP_KEEP && s != NULL &&
                rollup_first_dirty(s) <= change->last) {
         add_loss(losses, WRITE_LOSS_STALE_BUCKETS, s->id);

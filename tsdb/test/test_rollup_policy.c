@@ -107,6 +107,29 @@ TEST(rollup_policy, the_offset_survives_a_restart_and_every_writer_is_reported)
     fixture_close(&f);
 }
 
+TEST(rollup_policy, a_delete_of_buckets_by_name_concerns_no_other_view)
+{
+    struct fixture f = open_frozen();
+    struct buf change = {0};
+    struct buf body = {0};
+    struct buf steps = {0};
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_4));
+    EXPECT_OK(set_offset(&f));
+    rollup_change_put(&change, &(struct rollup_change){.database = bytes_str("d"),
+                                                       .view = bytes_str("coarse"),
+                                                       .action = ROLLUP_DELETE,
+                                                       .last = INT64_MAX});
+    definition_step_put(&body, &(struct definition_step){.database = bytes_str("d"),
+                                                         .table = bytes_str("coarse"),
+                                                         .command = COMMAND_ROLLUP,
+                                                         .body = buf_bytes(&change)});
+    end_step(&steps, STEP_DEFINITION, &body);
+    EXPECT_OK(commit_steps(&f, &steps));
+    EXPECT_UINT(f.result.losses.of[WRITE_LOSS_FOLLOWED].count, 0);
+    buf_deinit(&change);
+    fixture_close(&f);
+}
+
 TEST(rollup_policy, r14_a_dirty_bucket_is_kept_as_stored_at_every_level)
 {
     struct fixture f = open_frozen();
