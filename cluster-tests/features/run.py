@@ -146,13 +146,7 @@ class Run:
     def facts_of(self, warning):
         """A known fault may ask for any three words in a row, as in 'says: may still count'."""
         words = re.findall(r"\w+", warning)
-        facts = [f"says: {' '.join(three)}" for three in zip(words, words[1:], words[2:])]
-        table = self.before.tables.get(getattr(self.step, "table", None))
-        if table and re.search(OFFSET, warning):
-            own = {name for name, view in table.views.items() if view.has_offset}
-            if not own or set(re.findall(r'view "(\w+)"', warning)) - own:
-                facts.append("of an unrelated view with a start_offset")
-        return facts
+        return [f"says: {' '.join(three)}" for three in zip(words, words[1:], words[2:])]
 
     # --- findings ---
 

@@ -13,16 +13,15 @@
 #include "tsdb/access/access_change.h"
 #include "tsdb/apply/definitions.h"
 #include "tsdb/apply/future_rows.h"
-#include "tsdb/apply/loss_account.h"
+#include "tsdb/apply/observers.h"
 #include "tsdb/apply/range_delete.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/tag_change.h"
-#include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/core/index_map.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
-#include "tsdb/rollup/rollup_policy.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/state/clock_state.h"
 #include "tsdb/state/db.h"
@@ -33,6 +32,11 @@
 #include "tsdb/transaction/transaction_apply.h"
 #include "tsdb/tsdb_parsed.h"
 #include "tsdb/vacuum/vacuum.h"
+
+static struct effect_context context_of(const struct command_run *r)
+{
+    return (struct effect_context){r->db, r->result->index, r->result->index, &r->result->losses};
+}
 
 /* --- rows --- */
 
@@ -175,66 +179,28 @@ static enum err_code apply_write(struct command_run *r, struct err *e)
     if (code != ERR_OK) {
         return code;
     }
-    row_insert_make_series(db, w, r->result->index);
-    int64_t cutoff = rollup_admit_insert(db, w, r->result->index);
-    row_insert_store_from(db, w, r->result->index, 0, w->row_count, cutoff);
-    int64_t floor =
-        write_losses_count(&r->result->losses, w, rollup_expiry_time_us(db, w->table), cutoff);
-    loss_account_examine(db, w, floor, &r->result->losses);
-    future_rows_count(db, w, &r->result->losses);
-    rollup_count_frozen(db, w, cutoff, &r->result->losses);
-    rollup_count_followed_rows(db, w, cutoff, &r->result->losses);
-    change_capture_insert(db, w, cutoff);
+    const struct effect_context c = context_of(r);
+    struct effect x = effect_of_insert(w);
+    row_insert_make_series(db, w, c.index);
+    rollup_admit_insert(db->versions.current, &x);
+    row_insert_store_from(db, w, c.index, 0, w->row_count, x.cutoff);
+    observers_announce(&c, &x);
     r->result->rows = w->row_count;
     return ERR_OK;
 }
 
 static enum err_code apply_delete(struct command_run *r, struct err *e)
 {
-    if (admit(r->db->versions.current->catalog, r->command, e) != ERR_OK) {
-        return e->code;
-    }
-    struct versions *versions = &r->db->versions;
-    struct deletion deletion = {.index = r->result->index,
-                                .after_gaps = r->result->index <= r->db->gaps_until};
-    enum err_code code = range_delete_apply(r->db, r->command->body, &deletion, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    change_capture_delete_request(r->db, r->command->body, deletion.after_gaps);
-    r->result->rows = deletion.series;
-    struct version v = versions_copy(versions);
-    tombstones_unref(v.tombstones);
-    v.tombstones = deletion.after;
-    if (deletion.series > 0 && tsdb_cluster_version(r->db) >= CLUSTER_VERSION_2) {
-        vacuum_note_change(&v, &(struct undo_entry){.transaction_id = deletion.index,
-                                                    .index = deletion.index,
-                                                    .table_id = deletion.table_id,
-                                                    .series_count = deletion.series,
-                                                    .first = deletion.from,
-                                                    .last = deletion.until});
-    }
-    versions_put(versions, v);
-    if (deletion.series > 0) {
-        struct rollup_mark mark =
-            rollup_mark_of_all(r->db, deletion.index, deletion.from, deletion.until);
-        mark.series_first = deletion.ids.first;
-        mark.series_last = deletion.ids.last;
-        range_delete_history(r->db, r->command->body, &deletion, &r->result->losses);
-        rollup_note_delete(r->db, deletion.table_id, mark);
-        struct time_range times = {mark.first, mark.last};
-        rollup_count_frozen_delete(r->db, deletion.table_id, times, &r->result->losses);
-        rollup_count_followed_range(r->db, deletion.table_id, times, &r->result->losses);
-    }
-    return ERR_OK;
+    const struct effect_context c = context_of(r);
+    enum err_code code = admit(r->db->versions.current->catalog, r->command, e);
+    return code == ERR_OK ? range_delete_apply(&c, r->command->body, &r->result->rows, e) : code;
 }
 
 static enum err_code apply_tags(struct command_run *r, struct err *e)
 {
+    const struct effect_context c = context_of(r);
     enum err_code code = admit(r->db->versions.current->catalog, r->command, e);
-    return code == ERR_OK
-               ? tag_change_apply(r->db, r->command->body, r->result->index, &r->result->rows, e)
-               : code;
+    return code == ERR_OK ? tag_change_apply(&c, r->command->body, &r->result->rows, e) : code;
 }
 
 static enum err_code apply_transaction(struct command_run *r, struct err *e)
@@ -447,7 +413,8 @@ static enum err_code apply_rollup(struct command_run *r, struct err *e)
         code = rollup_check_freeze(r->db->versions.current->rollups, r->command->body, e);
     }
     if (code == ERR_OK) {
-        (void)rollup_apply_change(r->db, r->command->body, r->result->index);
+        const struct effect_context c = context_of(r);
+        (void)rollup_apply_change(&c, r->command->body);
     }
     return code;
 }
@@ -459,7 +426,8 @@ static enum err_code apply_rollup_advance(struct command_run *r, struct err *e)
 
 static enum err_code apply_rollup_refresh(struct command_run *r, struct err *e)
 {
-    return rollup_apply_refresh(r->db, r->command->body, r->result->index, e);
+    const struct effect_context c = context_of(r);
+    return rollup_apply_refresh(&c, r->command->body, e);
 }
 
 /* --- before proposing --- */

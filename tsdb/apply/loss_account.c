@@ -4,8 +4,11 @@
 
 #include "base/check.h"
 #include "tsdb/access/access.h"
+#include "tsdb/apply/future_rows.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/effect/effect.h"
+#include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/series/series_limits.h"
 #include "tsdb/state/db.h"
 #include "tsdb/store/row_overlap.h"
@@ -45,7 +48,8 @@ static uint64_t count_rows_in_1970(const struct write_batch *w, int64_t floor)
     return count;
 }
 
-void loss_account_examine(const struct tsdb *db, const struct write_batch *w, int64_t floor,
+/* Rows before 'floor' have expired. */
+static void count_suspect(const struct tsdb *db, const struct write_batch *w, int64_t floor,
                           struct write_losses *losses)
 {
     if (!table_traits(w->table)->is_stored_by_time || w->table->is_store) {
@@ -58,6 +62,37 @@ void loss_account_examine(const struct tsdb *db, const struct write_batch *w, in
         found.of[WRITE_LOSS_REPLACED_ROWS] = (struct write_loss){replaced, w->table->id, 0};
         found.of[WRITE_LOSS_ROWS_IN_1970] = (struct write_loss){early, w->table->id, 0};
         write_losses_add(losses, &found);
+    }
+}
+
+/* Materialized views still count a row past the retention until its whole bucket expires. */
+static uint64_t expiry_time_us(const struct tsdb *db, const struct table *t)
+{
+    return rollup_is_source(db->versions.current, t->id) ? 0 : tsdb_commit_time_us(db);
+}
+
+void loss_account_observe(const struct effect_context *c, const struct effect *x)
+{
+    switch (x->kind) {
+    case EFFECT_INSERT:
+        if (!x->is_copy) {
+            int64_t floor =
+                write_losses_count(c->losses, x->new, expiry_time_us(c->db, x->table), x->cutoff);
+            count_suspect(c->db, x->new, floor, c->losses);
+            future_rows_count(c->db, x->new, c->losses);
+        }
+        break;
+    case EFFECT_UPDATE:
+        write_losses_count_expired(c->losses, x->new, expiry_time_us(c->db, x->table));
+        break;
+    case EFFECT_REMOVE:
+    case EFFECT_DELETE_RANGE:
+    case EFFECT_RETAG:
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
     }
 }
 

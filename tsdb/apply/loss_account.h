@@ -10,12 +10,11 @@
 #include "tsdb/apply/write_losses.h"
 
 struct access;
-struct tsdb;
+struct effect;
+struct effect_context;
 
-/* Adds to 'losses' the batch's replaced rows and its rows dated 1970. Rows before the retention
- * cutoff 'floor' have expired. Runs on the apply lane. */
-void loss_account_examine(const struct tsdb *db, const struct write_batch *w, int64_t floor,
-                          struct write_losses *losses);
+/* An observer (observers.h), which counts the written data that is discarded or suspect. */
+void loss_account_observe(const struct effect_context *c, const struct effect *x);
 uint64_t loss_account_end_of_1970(int64_t unit_ns);
 
 /* --- any thread --- */

@@ -2,17 +2,16 @@
 /* Finds the series that a delete request matches, and records the delete as tombstones. */
 #include "tsdb/apply/range_delete.h"
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/apply/observers.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
-#include "tsdb/rollup/history_times.h"
-#include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
-#include "tsdb/rollup/rollup_store.h"
-#include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/state/db.h"
 
 enum {
@@ -62,34 +61,18 @@ static uint64_t find_series(struct runs *x, const struct scan_request *r)
     return found;
 }
 
-/* Lists id * VGROUP_COUNT + VGroup for the matching series of all kinds, in ascending order. */
-static void list_series(struct tsdb *db, const struct scan_request *r, struct id_list *out)
-{
-    const struct tsdb_view now = view_of_current(db->versions.current);
-    struct series_search search;
-    struct ended_scan scan;
-    series_search_init_current(&search, r);
-    ended_scan_init(&scan, &now, r->table, series_search_choice(r));
-    for (const struct series *s;
-         (s = series_search_next(&search)) != NULL || (s = ended_scan_next(&scan)) != NULL;) {
-        id_list_add(out, s->id * VGROUP_COUNT + s->vgroup);
-    }
-    (void)!ended_scan_end(&scan, &db->ended_failure);
-    series_search_deinit(&search);
-    id_list_sort(out);
-}
-
 /* Like find_series(), in a table with ended series. Those may lie between two active ones, so a
  * run joins only consecutive ids (rule Y7). */
-static uint64_t find_all_series(struct tsdb *db, struct runs *x, const struct scan_request *r)
+static uint64_t find_all_series(struct tsdb *db, struct runs *x, const struct effect *deletion)
 {
+    const struct scan_request *r = deletion->series.filters;
     if (r->filter_count == 0) {
         add_series(x, 1, false);
         add_series(x, series_set_id_last(r->table->series), true);
         return series_set_total(r->table->series);
     }
     struct id_list found = {0};
-    list_series(db, r, &found);
+    effect_list_series(db, deletion, &found);
     uint64_t count = found.count;
     for (size_t i = 0; i < count; i++) {
         uint64_t id = found.items[i] / VGROUP_COUNT;
@@ -111,13 +94,14 @@ enum err_code range_delete_check(const struct tombstones *t, const struct catalo
     return code;
 }
 
-static struct tombstones *set_with_tombstones(struct tsdb *db, const struct scan_request *r,
+static struct tombstones *set_with_tombstones(struct tsdb *db, const struct effect *deletion,
                                               uint64_t index)
 {
     struct tombstones *t = db->versions.current->tombstones;
+    const struct scan_request *r = deletion->series.filters;
     struct row_tombstones_draft draft = {0};
     struct id_list found = {0};
-    list_series(db, r, &found);
+    effect_list_series(db, deletion, &found);
     for (size_t i = 0; i < found.count; i++) {
         row_tombstones_draft_add(&draft,
                                  (struct marked_series){found.items[i] / VGROUP_COUNT, r->table->id,
@@ -151,117 +135,70 @@ static enum err_code check_history(const struct version *v, const struct scan_re
                          r->table->name);
 }
 
-enum err_code range_delete_apply(struct tsdb *db, struct bytes request, struct deletion *d,
-                                 struct err *e)
+/* Stores the tombstones, and sets the effect's count and span of series. */
+static enum err_code hide_rows(struct tsdb *db, struct effect *x, uint64_t index, struct err *e)
 {
+    const struct scan_request *r = x->series.filters;
     struct tombstones *t = db->versions.current->tombstones;
-    const struct catalog *catalog = db->versions.current->catalog;
-    struct scan_request r;
-    enum err_code code = scan_protobuf_read_delete(&r, catalog, request, d->after_gaps, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    code = check_delete_room(t, catalog, e);
-    if (code == ERR_OK && !d->after_gaps) {
-        code = check_history(db->versions.current, &r, e);
-    }
-    if (code != ERR_OK) {
-        scan_request_deinit(&r);
-        return code;
-    }
     struct runs runs = {0};
-    bool has_ended = series_set_ended(r.table->series) != NULL &&
+    bool has_ended = series_set_ended(r->table->series) != NULL &&
                      !ended_is_weakened(db->weaken, ENDED_WEAKEN_DELETES);
-    d->series = r.empty ? 0 : has_ended ? find_all_series(db, &runs, &r) : find_series(&runs, &r);
-    if (runs.count > 0) {
-        d->ids = (struct series_run){runs.items[0].first, runs.items[runs.count - 1].last};
-    }
-    d->table_id = r.table->id;
-    d->from = r.from;
-    d->until = r.until;
-    bool tombstones = catalog_cluster_version(catalog) >= CLUSTER_VERSION_2 &&
-                      (tombstones_check_room(t, 1, NULL) != ERR_OK ||
-                       (d->series <= ROW_TOMBSTONE_SERIES_MAX &&
-                        tombstones_check_rows(t, d->series, NULL) == ERR_OK));
+    uint64_t count = r->empty    ? 0
+                     : has_ended ? find_all_series(db, &runs, x)
+                                 : find_series(&runs, r);
+    bool is_by_series =
+        catalog_cluster_version(db->versions.current->catalog) >= CLUSTER_VERSION_2 &&
+        (tombstones_check_room(t, 1, NULL) != ERR_OK ||
+         (count <= ROW_TOMBSTONE_SERIES_MAX && tombstones_check_rows(t, count, NULL) == ERR_OK));
+    enum err_code code = ERR_OK;
     /* A delete without filters reads no ended file, and one of very many series waits for room. */
-    if (tombstones && has_ended &&
-        (r.filter_count == 0 || tombstones_check_rows(t, d->series, NULL) != ERR_OK)) {
-        tombstones = false;
+    if (is_by_series && has_ended &&
+        (r->filter_count == 0 || tombstones_check_rows(t, count, NULL) != ERR_OK)) {
+        is_by_series = false;
         code = tombstones_check_room(t, 1, e);
     }
-    if (code != ERR_OK) {
-        d->after = NULL;
-    } else if (d->series > 0 && !tombstones) {
-        d->after = tombstones_with(t, r.table->id, &(struct hidden){d->index, r.from, r.until},
-                                   runs.items, runs.count);
-    } else {
-        d->after = d->series > 0 ? set_with_tombstones(db, &r, d->index) : tombstones_ref(t);
+    if (code == ERR_OK && count > 0) {
+        CHECK(runs.count > 0);
+        x->series.count = count;
+        x->span = (struct series_run){runs.items[0].first, runs.items[runs.count - 1].last};
+        const struct hidden hidden = {index, r->from, r->until};
+        struct version next = versions_copy(&db->versions);
+        next.tombstones = is_by_series
+                              ? set_with_tombstones(db, x, index)
+                              : tombstones_with(t, r->table->id, &hidden, runs.items, runs.count);
+        tombstones_unref(t);
+        versions_put(&db->versions, next);
     }
     mem_free(runs.items);
-    scan_request_deinit(&r);
     return code;
 }
 
-/* --- history --- */
-
-/* 'series' comes from list_series(). NULL: all. */
-static void remove_frozen(struct tsdb *db, const struct table *level, const struct id_list *series,
-                          const struct deletion *d)
+enum err_code range_delete_apply(const struct effect_context *c, struct bytes request,
+                                 uint64_t *series_count, struct err *e)
 {
-    int64_t frozen = rollups_find(db->versions.current->rollups, level->id)->frozen;
-    struct time_range starts = history_starts_within(level, (struct time_range){d->from, d->until});
-    if (starts.first >= frozen || starts.first > starts.last) {
-        return;
-    }
-    starts.last = starts.last < frozen ? starts.last : frozen - 1;
-    struct store_change c = {.db = db, .view = level, .index = d->index};
-    if (series == NULL) {
-        store_change_remove_all(&c, starts);
-    }
-    for (size_t i = 0; series != NULL && i < series->count; i++) {
-        struct twin_room room;
-        const struct series *twin =
-            rollup_twin_find(level->store, series->items[i] / VGROUP_COUNT, &room);
-        if (twin != NULL) {
-            store_change_remove(&c, twin, starts);
-        }
-    }
-    struct version next = versions_copy(&db->versions);
-    store_change_end(&c, &next);
-    versions_put(&db->versions, next);
-}
-
-void range_delete_history(struct tsdb *db, struct bytes request, const struct deletion *d,
-                          struct write_losses *losses)
-{
-    const struct catalog *catalog = db->versions.current->catalog;
-    const struct table *levels[ROLLUP_LEVELS_MAX];
-    size_t count = history_levels_of(catalog, catalog_table_of_id(catalog, d->table_id), levels);
+    const struct version *v = c->db->versions.current;
+    bool after_gaps = c->index <= c->db->gaps_until;
     struct scan_request r;
-    if (count == 0 ||
-        scan_protobuf_read_delete(&r, catalog, request, d->after_gaps, NULL) != ERR_OK) {
-        return;
+    enum err_code code = scan_protobuf_read_delete(&r, v->catalog, request, after_gaps, e);
+    if (code != ERR_OK) {
+        return code;
     }
-    bool has_tags = r.filter_count > 0;
-    bool removes = d->from == INT64_MIN ? d->until == INT64_MAX : has_tags;
-    struct id_list series = {0};
-    if (removes && has_tags) {
-        list_series(db, &r, &series);
+    struct effect x = {.kind = EFFECT_DELETE_RANGE,
+                       .table = r.table,
+                       .times = {r.from, r.until},
+                       .series = {.form = SERIES_BY_FILTERS, .filters = &r},
+                       .span = {UINT64_MAX, 0}};
+    code = check_delete_room(v->tombstones, v->catalog, e);
+    if (code == ERR_OK && !after_gaps) {
+        code = check_history(v, &r, e);
     }
-    for (size_t i = 0; removes && i < count; i++) {
-        remove_frozen(db, levels[i], has_tags ? &series : NULL, d);
+    if (code == ERR_OK) {
+        code = hide_rows(c->db, &x, c->index, e);
     }
-    const struct version *v = db->versions.current;
-    if (is_purge(&r)) {
-        struct version next = versions_copy(&db->versions);
-        rollups_freeze_stored(&next.rollups, levels[0]->id, d->until);
-        versions_put(&db->versions, next);
-    } else if (removes ? history_is_cut(v, r.table, (struct time_range){d->from, d->until})
-                       : d->from < rollups_find(v->rollups, levels[0]->id)->frozen) {
-        write_losses_add(
-            losses, &(struct write_losses){
-                        .of[WRITE_LOSS_FROZEN_DELETES] = {.count = 1, .table_id = levels[0]->id}});
+    if (code == ERR_OK && !r.empty) {
+        observers_announce(c, &x);
     }
-    id_list_deinit(&series);
+    *series_count = x.series.count;
     scan_request_deinit(&r);
+    return code;
 }

@@ -2,9 +2,9 @@
 /* Classifies commands, and the steps of transactions, by their use of disk space. */
 #include "tsdb/apply/space_use.h"
 
-#include "proto/rollup_change.h"
 #include "proto/table_steps.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/effect/effect_reader.h"
 
 /* The bytes by which a retention, its start and the levels of KEEP can enlarge a definition. */
 enum { RETENTION_SIZE_MAX = 256 };
@@ -17,21 +17,15 @@ static enum space_use use_of_control(struct bytes body)
     return is_needed ? SPACE_USE_DROPS : SPACE_USE_GROWS;
 }
 
-static enum space_use use_of_bucket_change(struct bytes body)
+static enum space_use use_of_bucket_change(const struct logged_effect *x)
 {
-    struct rollup_change change;
-    if (rollup_change_read(body, &change, NULL) != ERR_OK) {
-        return SPACE_USE_GROWS;
-    }
-    struct cursor keys = cursor_of(body);
-    switch (change.action) {
+    switch (x->action) {
     case ROLLUP_FREEZE:
     case ROLLUP_KEEP:
         return SPACE_USE_DROPS;
     case ROLLUP_DELETE:
     case ROLLUP_DISCARD:
-        return rollup_change_next_key(&keys, &(struct bytes){0}) ? SPACE_USE_DELETES
-                                                                 : SPACE_USE_DROPS;
+        return x->series == SERIES_BY_KEYS ? SPACE_USE_DELETES : SPACE_USE_DROPS;
     case ROLLUP_AWAIT:
         return SPACE_USE_REFRESHES;
     case ROLLUP_RECOMPUTE:
@@ -71,74 +65,71 @@ static enum space_use use_of_definition(const struct catalog *c, struct bytes bo
     if (definition_step_read(body, &d, NULL) != ERR_OK || d.command >= COMMAND_KIND_COUNT) {
         return SPACE_USE_GROWS;
     }
-    if (d.command == COMMAND_ROLLUP) {
-        return use_of_bucket_change(d.body);
-    }
     bool drops = d.command != 0 ? command_has((enum command_kind)d.command, COMMAND_FREES_SPACE)
                                 : d.added.size == 0 || adds_nothing(c, &d);
     return drops ? SPACE_USE_DROPS : SPACE_USE_GROWS;
 }
 
+/* For a step without an effect. */
 static enum space_use use_of_step(const struct catalog *c, const struct step *step)
 {
-    struct series_change change;
-    switch (step->kind) {
-    case STEP_STAMP:
-    case STEP_BASIS:
-    case STEP_CONTROL:
-        return SPACE_USE_DROPS;
-    case STEP_DEFINITION:
+    if (step->kind == STEP_DEFINITION) {
         return use_of_definition(c, step->body);
-    case STEP_DELETE:
-        return transaction_read_change(step->body, &change, NULL) == ERR_OK && change.all_series
-                   ? SPACE_USE_DROPS
-                   : SPACE_USE_DELETES;
-    case STEP_REMOVE_ROWS:
-    case STEP_RESERVATIONS:
+    }
+    if (step->kind == STEP_RESERVATIONS) {
         return SPACE_USE_DELETES;
-    case STEP_WRITE:
-    case STEP_SET_TAGS:
-    case STEP_UPDATE_ROWS:
-    case STEP_RECALL:
-        break;
     }
-    return SPACE_USE_GROWS;
+    bool drops = step->kind == STEP_STAMP || step->kind == STEP_BASIS || step->kind == STEP_CONTROL;
+    return drops ? SPACE_USE_DROPS : SPACE_USE_GROWS;
 }
 
-static enum space_use use_of_transaction(const struct catalog *c, struct bytes body)
-{
-    enum space_use highest = SPACE_USE_DROPS;
-    struct cursor steps = cursor_of(body);
-    while (steps.size > 0 && highest != SPACE_USE_GROWS) {
-        struct step step;
-        enum space_use use = transaction_next_step(&steps, &step, NULL) == ERR_OK
-                                 ? use_of_step(c, &step)
-                                 : SPACE_USE_GROWS;
-        highest = use > highest ? use : highest;
-    }
-    return highest;
-}
-
-enum space_use space_use_of(const struct catalog *c, const struct command *command)
+/* For a command without an effect. */
+static enum space_use use_of_command(const struct command *command)
 {
     enum command_kind kind = command->kind;
-    if (kind == COMMAND_TRANSACTION) {
-        return use_of_transaction(c, command->body);
-    }
     if (kind == COMMAND_TABLE_CONTROL) {
         return use_of_control(command->body);
     }
-    if (kind == COMMAND_ROLLUP) {
-        return use_of_bucket_change(command->body);
-    }
-    if (kind == COMMAND_DELETE) {
-        return SPACE_USE_DELETES;
-    }
-    if (kind == COMMAND_ROLLUP_ADVANCE || kind == COMMAND_ROLLUP_REFRESH) {
+    if (kind == COMMAND_ROLLUP_ADVANCE) {
         return SPACE_USE_REFRESHES;
     }
     bool drops = command_has(kind, COMMAND_FREES_SPACE) || kind == COMMAND_OPEN_SESSION ||
                  kind == COMMAND_ALTER_DATABASE || kind == COMMAND_KEEP_HISTORY ||
                  kind == COMMAND_VACUUM;
     return drops ? SPACE_USE_DROPS : SPACE_USE_GROWS;
+}
+
+static enum space_use use_of_effect(const struct catalog *c, const struct command *command,
+                                    const struct logged_effect *x)
+{
+    switch (x->kind) {
+    case EFFECT_NONE:
+        return command->kind == COMMAND_TRANSACTION ? use_of_step(c, &x->step)
+                                                    : use_of_command(command);
+    case EFFECT_DELETE_RANGE:
+        return x->series == SERIES_OF_TABLE ? SPACE_USE_DROPS : SPACE_USE_DELETES;
+    case EFFECT_REMOVE:
+        return SPACE_USE_DELETES;
+    case EFFECT_BUCKETS:
+        return use_of_bucket_change(x);
+    case EFFECT_REFRESH:
+        return SPACE_USE_REFRESHES;
+    case EFFECT_INSERT:
+    case EFFECT_UPDATE:
+    case EFFECT_RETAG:
+    case EFFECT_RECALL:
+        break;
+    }
+    return SPACE_USE_GROWS;
+}
+
+enum space_use space_use_of(const struct catalog *c, const struct command *command)
+{
+    enum space_use highest = SPACE_USE_DROPS;
+    struct effect_reader r = effect_reader_of(command, NULL);
+    for (struct logged_effect x; highest != SPACE_USE_GROWS && effect_reader_next(&r, &x);) {
+        enum space_use use = use_of_effect(c, command, &x);
+        highest = use > highest ? use : highest;
+    }
+    return r.has_failed ? SPACE_USE_GROWS : highest;
 }

@@ -5,33 +5,21 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/tidemark/v1/data.fields.h"
+#include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/waking.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/ended/ended_retag.h"
 #include "tsdb/ended/id_selection.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
-#include "tsdb/rollup/rollup_hooks.h"
 
 struct change {
     struct scan_request request; /* selects the series to change */
     struct tag_values values;
 };
-
-/* A range of series ids that covers all changed series. */
-struct changed_ids {
-    uint64_t first;
-    uint64_t last;
-};
-
-static void add_id(struct changed_ids *ids, uint64_t id)
-{
-    ids->first = id < ids->first ? id : ids->first;
-    ids->last = id > ids->last ? id : ids->last;
-}
 
 static void close_change(struct change *c)
 {
@@ -64,10 +52,51 @@ enum err_code tag_change_check(const struct catalog *catalog, struct bytes reque
     return code;
 }
 
-/* --- applying a change --- */
+/* --- announcing a change --- */
 
-typedef void series_visitor(struct tsdb *db, struct series_set *set, struct series *s,
-                            uint64_t index, struct bytes tags);
+enum { PORTION_SIZE = 64 * LIMIT_KIB };
+
+/* The fields of an EFFECT_RETAG that is being collected. */
+struct report {
+    const struct effect_context *context;
+    const struct table *table;
+    struct series_run span;
+    struct buf retags;
+};
+
+static const struct series_run no_series = {UINT64_MAX, 0};
+
+static void announce(struct report *r, struct series_run span)
+{
+    observers_announce(r->context, &(struct effect){.kind = EFFECT_RETAG,
+                                                    .table = r->table,
+                                                    .span = span,
+                                                    .retags = buf_bytes(&r->retags)});
+    buf_reset(&r->retags);
+}
+
+static void report_series(struct report *r, uint64_t id, struct bytes before, struct bytes after)
+{
+    r->span.first = id < r->span.first ? id : r->span.first;
+    r->span.last = id > r->span.last ? id : r->span.last;
+    if (change_log_is_recording(r->context->db)) {
+        buf_put_blob(&r->retags, before);
+        buf_put_blob(&r->retags, after);
+    }
+    if (r->retags.size >= PORTION_SIZE) {
+        announce(r, no_series);
+    }
+}
+
+static void end_report(struct report *r)
+{
+    if (r->span.first <= r->span.last) {
+        announce(r, r->span);
+    }
+    buf_deinit(&r->retags);
+}
+
+/* --- applying a change --- */
 
 static void set_tags(struct tsdb *db, struct series_set *set, struct series *s, uint64_t index,
                      struct bytes tags)
@@ -93,15 +122,17 @@ static struct series *next_in_memory(struct series_search *search, size_t *woken
     return NULL;
 }
 
-/* Calls 'visitor' for each matching series whose tags change. A NULL visitor makes it a dry run.
+/* Changes the tags of the matching series in memory, unless it is a dry run.
  * Returns the number of matching series, and sets *size to the growth of their tags in bytes. */
-static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
-                      series_visitor *visitor, int64_t *size)
+static uint64_t visit(const struct effect_context *context, const struct change *c, bool is_dry,
+                      int64_t *size)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     struct series_set *set = c->request.table->series;
     struct series_search search;
     struct buf tags = {0};
-    struct changed_ids ids = {UINT64_MAX, 0};
+    struct report report = {context, c->request.table, no_series, {0}};
     uint64_t found = 0;
     *size = 0;
     series_search_init_current(&search, &c->request);
@@ -110,17 +141,15 @@ static uint64_t visit(struct tsdb *db, const struct change *c, uint64_t index,
         found++;
         if (tag_values_change(&c->values, series_tags(s, UINT64_MAX), &tags)) {
             *size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
-            if (visitor != NULL) {
-                change_capture_tags(db, c->request.table, series_tags(s, UINT64_MAX),
-                                    buf_bytes(&tags));
-                visitor(db, set, s, index, buf_bytes(&tags));
-                add_id(&ids, s->id);
+            if (!is_dry) {
+                report_series(&report, s->id, series_tags(s, UINT64_MAX), buf_bytes(&tags));
+                set_tags(db, set, s, index, buf_bytes(&tags));
             }
         }
     }
     series_search_deinit(&search);
     buf_deinit(&tags);
-    rollup_note_tags(db, c->request.table->id, ids.first, ids.last, index);
+    end_report(&report);
     return found;
 }
 
@@ -135,24 +164,25 @@ static void end_change(struct tsdb *db, struct series_set *set, uint64_t index, 
     versions_put(&db->versions, versions_copy(&db->versions));
 }
 
-void tag_change_apply_to(struct tsdb *db, const struct tag_values *values, const struct bytes *keys,
-                         size_t key_count, uint64_t index)
+void tag_change_apply_to(const struct effect_context *context, const struct tag_values *values,
+                         const struct bytes *keys, size_t key_count)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     struct series_set *set = values->table->series;
     struct buf tags = {0};
-    struct changed_ids ids = {UINT64_MAX, 0};
+    struct report report = {context, values->table, no_series, {0}};
     int64_t size = 0;
     for (size_t i = 0; i < key_count; i++) {
         struct series *s = series_set_find(set, series_key_hash(keys[i]), keys[i]);
         if (s != NULL && tag_values_change(values, series_tags(s, UINT64_MAX), &tags)) {
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
-            change_capture_tags(db, values->table, series_tags(s, UINT64_MAX), buf_bytes(&tags));
+            report_series(&report, s->id, series_tags(s, UINT64_MAX), buf_bytes(&tags));
             set_tags(db, set, s, index, buf_bytes(&tags));
-            add_id(&ids, s->id);
         }
     }
     buf_deinit(&tags);
-    rollup_note_tags(db, values->table->id, ids.first, ids.last, index);
+    end_report(&report);
     end_change(db, set, index, size);
 }
 
@@ -228,15 +258,16 @@ static void retag_files(struct tsdb *db, const struct change *c, const struct id
     put_retagged(db, t, ended, index);
 }
 
-static void capture_ended(struct tsdb *db, const struct table *t, const struct id_selection *ids)
+static void report_ended(struct report *report, const struct id_selection *ids)
 {
+    struct tsdb *db = report->context->db;
     const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
     struct ended_scan scan;
     struct buf tags = {0};
-    ended_scan_init(&scan, &now, t, id_selection_choice(ids));
+    ended_scan_init(&scan, &now, report->table, id_selection_choice(ids));
     for (const struct series *s; (s = ended_scan_next(&scan)) != NULL;) {
         if (scan.woken == NULL && id_selection_retag(ids, s, &tags)) {
-            change_capture_tags(db, t, scan.record.tags, buf_bytes(&tags));
+            report_series(report, s->id, scan.record.tags, buf_bytes(&tags));
         }
     }
     (void)!ended_scan_end(&scan, &db->ended_failure);
@@ -244,25 +275,29 @@ static void capture_ended(struct tsdb *db, const struct table *t, const struct i
     buf_deinit(&tags);
 }
 
-void tag_change_apply_ids(struct tsdb *db, const struct table *t, const struct id_selection *ids,
-                          uint64_t index)
+void tag_change_apply_ids(const struct effect_context *context, const struct table *t,
+                          const struct id_selection *ids)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     CHECK(ids->run_count > 0);
+    const struct series_run span = {ids->runs[0].first, ids->runs[ids->run_count - 1].last};
+    struct report report = {context, t, span, {0}};
     struct buf tags = {0};
     int64_t size = 0;
     size_t at = 0;
     for (struct series *s; (s = id_selection_next_in_memory(ids, t->series, &at)) != NULL;) {
         if (id_selection_retag(ids, s, &tags)) {
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
-            change_capture_tags(db, t, series_tags(s, UINT64_MAX), buf_bytes(&tags));
+            report_series(&report, s->id, series_tags(s, UINT64_MAX), buf_bytes(&tags));
             set_tags(db, t->series, s, index, buf_bytes(&tags));
         }
     }
     buf_deinit(&tags);
     if (change_log_is_recording(db)) {
-        capture_ended(db, t, ids);
+        report_ended(&report, ids);
     }
-    rollup_note_tags(db, t->id, ids->runs[0].first, ids->runs[ids->run_count - 1].last, index);
+    end_report(&report);
     end_change(db, t->series, index, size);
     if (series_set_ended(t->series) != NULL) {
         struct ended_set *ended = ended_set_copy(series_set_ended(t->series));
@@ -273,15 +308,17 @@ void tag_change_apply_ids(struct tsdb *db, const struct table *t, const struct i
 
 /* Changes the matching ended series, and returns their number. It wakes at most as many as a series
  * file holds.  */
-static uint64_t change_ended(struct tsdb *db, const struct change *c, uint64_t index)
+static uint64_t change_ended(const struct effect_context *context, const struct change *c)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     const struct table *t = c->request.table;
     const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
     int64_t wakes_left = settings_value(now.version->settings, SETTING_KEY_SERIES_PER_FILE);
     struct ended_scan scan;
     struct id_list files = {0};
     struct buf tags = {0};
-    struct changed_ids ids = {UINT64_MAX, 0};
+    struct report report = {context, t, no_series, {0}};
     uint64_t found = 0;
     int64_t size = 0;
     ended_scan_init(&scan, &now, t, series_search_choice(&c->request));
@@ -290,8 +327,7 @@ static uint64_t change_ended(struct tsdb *db, const struct change *c, uint64_t i
         if (scan.woken != NULL || !tag_values_change(&c->values, scan.record.tags, &tags)) {
             continue;
         }
-        change_capture_tags(db, t, scan.record.tags, buf_bytes(&tags));
-        add_id(&ids, scan.record.id);
+        report_series(&report, scan.record.id, scan.record.tags, buf_bytes(&tags));
         if (wakes_left-- > 0) {
             size += (int64_t)tags.size - (int64_t)scan.record.tags.size;
             set_tags(db, t->series, waking_take(db, t, &scan, index), index, buf_bytes(&tags));
@@ -301,7 +337,7 @@ static uint64_t change_ended(struct tsdb *db, const struct change *c, uint64_t i
     }
     (void)!ended_scan_end(&scan, &db->ended_failure);
     version_unpin(now.version);
-    rollup_note_tags(db, t->id, ids.first, ids.last, index);
+    end_report(&report);
     end_change(db, t->series, index, size);
     if (files.count > 0) {
         retag_files(db, c, &files, index);
@@ -311,9 +347,11 @@ static uint64_t change_ended(struct tsdb *db, const struct change *c, uint64_t i
     return found;
 }
 
-enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t index,
+enum err_code tag_change_apply(const struct effect_context *context, struct bytes request,
                                uint64_t *series, struct err *e)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     struct change c;
     int64_t size = 0;
     *series = 0;
@@ -321,16 +359,16 @@ enum err_code tag_change_apply(struct tsdb *db, struct bytes request, uint64_t i
     if (code != ERR_OK) {
         return code;
     }
-    *series = visit(db, &c, index, NULL, &size);
+    *series = visit(context, &c, true, &size);
     code = row_insert_check_room(db, 0, size > 0 ? (uint64_t)size : 0, e);
     if (code == ERR_OK) {
         struct series_set *set = c.request.table->series;
-        (void)visit(db, &c, index, set_tags, &size);
+        (void)visit(context, &c, false, &size);
         end_change(db, set, index, size);
     }
     struct table *borrowed = table_ref(c.request.table); /* retag_files() replaces it */
     if (code == ERR_OK && !c.request.empty && series_set_ended(borrowed->series) != NULL) {
-        *series += change_ended(db, &c, index);
+        *series += change_ended(context, &c);
     }
     close_change(&c);
     table_unref(borrowed);

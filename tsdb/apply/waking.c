@@ -4,7 +4,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/ended/id_selection.h"
-#include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/state/db.h"
 #include "tsdb/transaction/named_series.h"
@@ -62,41 +61,25 @@ static enum err_code verify_ids(void *waker, const struct table *t, struct bytes
     return code;
 }
 
-/* Returns true, and a request that the caller frees, if the command searches the ended series. */
-static bool read_filters(const struct catalog *catalog, const struct command *command,
-                         bool after_gaps, struct scan_request *r)
+static enum err_code verify_filters(void *waker, const struct scan_request *r, struct err *e)
 {
-    struct err e;
-    if ((command->kind != COMMAND_DELETE && command->kind != COMMAND_SET_TAGS) ||
-        scan_protobuf_read_delete(r, catalog, command->body, after_gaps, &e) != ERR_OK) {
-        return false;
-    }
-    if (series_set_ended(r->table->series) != NULL &&
-        (r->filter_count > 0 || command->kind == COMMAND_SET_TAGS)) {
-        return true;
-    }
-    scan_request_deinit(r);
-    return false;
+    const struct tsdb_view now = view_of_current(((struct waker *)waker)->db->versions.current);
+    struct ended_scan scan;
+    ended_scan_init(&scan, &now, r->table, series_search_choice(r));
+    return ended_scan_verify(&scan, e);
 }
 
 enum err_code waking_prepare(struct tsdb *db, const struct command *command,
                              struct parsed_write *parsed, uint64_t index, struct err *e)
 {
-    const struct tsdb_view now = view_of_current(db->versions.current);
     struct waker waker = {db, index};
     struct series_naming n = {.index = index,
                               .after_gaps = index <= db->gaps_until,
                               .visit = wake,
                               .visit_ids = verify_ids,
+                              .visit_filters = verify_filters,
                               .context = &waker};
-    struct scan_request r;
-    if (read_filters(now.version->catalog, command, n.after_gaps, &r)) {
-        struct ended_scan scan;
-        ended_scan_init(&scan, &now, r.table, series_search_choice(&r));
-        n.failure.code = ended_scan_verify(&scan, &n.failure);
-        scan_request_deinit(&r);
-    }
-    named_series_of_command(&n, now.version->catalog, command, parsed);
+    named_series_of_command(&n, db->versions.current->catalog, command, parsed);
     return n.failure.code == ERR_OK ? ERR_OK : err_set(e, n.failure.code, "%s", n.failure.text);
 }
 
@@ -134,6 +117,11 @@ static enum err_code check_ids(void *version, const struct table *t, struct byte
     return check_files(version, t, NULL, e);
 }
 
+static enum err_code check_filters(void *version, const struct scan_request *r, struct err *e)
+{
+    return check_files(version, r->table, NULL, e);
+}
+
 enum err_code waking_check(struct version *v, const struct command *command, struct err *e)
 {
     bool has_damage = false;
@@ -143,13 +131,11 @@ enum err_code waking_check(struct version *v, const struct command *command, str
     if (!has_damage) {
         return ERR_OK;
     }
-    struct series_naming n = {
-        .index = UINT64_MAX, .visit = check_key, .visit_ids = check_ids, .context = v};
-    struct scan_request r;
-    if (read_filters(v->catalog, command, false, &r)) {
-        n.failure.code = check_files(v, r.table, NULL, &n.failure);
-        scan_request_deinit(&r);
-    }
+    struct series_naming n = {.index = UINT64_MAX,
+                              .visit = check_key,
+                              .visit_ids = check_ids,
+                              .visit_filters = check_filters,
+                              .context = v};
     named_series_of_command(&n, v->catalog, command, NULL);
     return n.failure.code == ERR_OK ? ERR_OK : err_set(e, n.failure.code, "%s", n.failure.text);
 }

@@ -3,15 +3,12 @@
  * log. */
 #include "tsdb/changes/change_capture.h"
 
-#include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/catalog/series.h"
 #include "tsdb/changes/change_log.h"
-#include "tsdb/ended/id_selection.h"
-#include "tsdb/query/scan_protobuf.h"
-#include "tsdb/query/series_search.h"
 
 /* --- SHAPE and SERIES records --- */
 
@@ -30,12 +27,6 @@ static void put_column(struct buf *b, const struct column *c)
 {
     buf_put_u8(b, (uint8_t)c->type);
     buf_put_str(b, c->name);
-}
-
-static bool is_wanted(const struct tsdb *db, const struct table *t)
-{
-    return change_log_is_recording(db) && !t->declared.is_filling &&
-           !database_is_hidden(bytes_str(t->database));
 }
 
 static const struct column *column_at(const struct section *s, size_t i)
@@ -194,11 +185,8 @@ static void add_whole_rows(struct tsdb *db, enum change_kind kind, const struct 
     mem_free(columns);
 }
 
-void change_capture_insert(struct tsdb *db, const struct write_batch *w, int64_t cutoff)
+static void add_inserts(struct tsdb *db, const struct write_batch *w, int64_t cutoff)
 {
-    if (!is_wanted(db, w->table)) {
-        return;
-    }
     if (table_has_row_ids(w->table)) {
         add_whole_rows(db, CHANGE_INSERT, w, NULL);
         return;
@@ -218,121 +206,88 @@ void change_capture_insert(struct tsdb *db, const struct write_batch *w, int64_t
     mem_free(numbers);
 }
 
-void change_capture_rows(struct tsdb *db, const struct write_batch *before,
-                         const struct write_batch *after)
-{
-    if (is_wanted(db, before->table)) {
-        add_whole_rows(db, after != NULL ? CHANGE_UPDATE : CHANGE_DELETE, before, after);
-    }
-}
-
 /* --- range deletes and tags --- */
 
+struct deleted_range {
+    struct section section;
+    int64_t first;
+};
+
 /* Records a range delete for one series, or for all series if 'series' is NULL. */
-static void add_range(struct section *s, const struct series *series, int64_t first, int64_t last)
+static void add_range(void *range, const struct series *series, int64_t last)
 {
+    struct deleted_range *r = range;
+    struct section *s = &r->section;
     if (series == NULL) {
         add_shape(s);
     }
     uint64_t number = series != NULL ? add_series(s, series->key) : 0;
     struct buf *b = change_log_draft(s->db);
     buf_put_varint(b, number);
-    buf_put_u64(b, (uint64_t)first);
+    buf_put_u64(b, (uint64_t)r->first);
     buf_put_u64(b, (uint64_t)last);
     change_log_add(s->db, CHANGE_DELETE_RANGE);
 }
 
-static void add_matching(struct section *s, const struct scan_request *r)
+static void add_ranges(struct tsdb *db, const struct effect *x)
 {
-    const struct tsdb_view now = view_of_current(versions_pin(&s->db->versions));
-    struct series_search search;
-    struct ended_scan scan;
-    series_search_init_current(&search, r);
-    ended_scan_init(&scan, &now, r->table, series_search_choice(r));
-    for (const struct series *found; (found = series_search_next(&search)) != NULL ||
-                                     (found = ended_scan_next(&scan)) != NULL;) {
-        add_range(s, found, r->from, r->until);
+    struct deleted_range range = {{.db = db, .table = x->table}, x->times.first};
+    if (series_selection_is_whole(&x->series)) {
+        add_range(&range, NULL, x->times.last);
+    } else {
+        effect_visit_series(db, x, add_range, &range);
     }
-    (void)!ended_scan_end(&scan, &s->db->ended_failure);
-    version_unpin(now.version);
-    series_search_deinit(&search);
 }
 
-void change_capture_delete_request(struct tsdb *db, struct bytes request, bool after_gaps)
+static void add_retags(struct tsdb *db, const struct effect *x)
 {
-    if (!change_log_is_recording(db)) {
+    for (struct cursor in = cursor_of(x->retags); in.size > 0;) {
+        struct section s = {.db = db, .table = x->table};
+        uint64_t number = add_series(&s, cursor_blob(&in));
+        struct buf *b = change_log_draft(db);
+        buf_put_varint(b, number);
+        buf_put_bytes(b, cursor_blob(&in));
+        change_log_add(db, CHANGE_SET_TAGS);
+    }
+}
+
+/* --- effects --- */
+
+/* The change log is replicated, and released versions record a DELETE command on any table. */
+static bool is_wanted(const struct effect *x)
+{
+    const struct table *t = x->table;
+    return x->series.form == SERIES_BY_FILTERS ||
+           (!x->is_copy && !t->declared.is_filling && !database_is_hidden(bytes_str(t->database)));
+}
+
+void change_capture_observe(const struct effect_context *c, const struct effect *x)
+{
+    if (!change_log_is_recording(c->db) || !is_wanted(x)) {
         return;
     }
-    struct scan_request r;
-    enum err_code code =
-        scan_protobuf_read_delete(&r, db->versions.current->catalog, request, after_gaps, NULL);
-    CHECK(code == ERR_OK);
-    struct section s = {.db = db, .table = r.table};
-    if (!r.empty && r.filter_count == 0) {
-        add_range(&s, NULL, r.from, r.until);
-    } else if (!r.empty) {
-        add_matching(&s, &r);
+    switch (x->kind) {
+    case EFFECT_INSERT:
+        add_inserts(c->db, x->new, x->cutoff);
+        break;
+    case EFFECT_UPDATE:
+        add_whole_rows(c->db, CHANGE_UPDATE, x->old, x->new);
+        break;
+    case EFFECT_REMOVE:
+        add_whole_rows(c->db, CHANGE_DELETE, x->old, NULL);
+        break;
+    case EFFECT_DELETE_RANGE:
+        add_ranges(c->db, x);
+        break;
+    case EFFECT_RETAG:
+        add_retags(c->db, x);
+        break;
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
     }
-    scan_request_deinit(&r);
-}
-
-void change_capture_delete_ids(struct tsdb *db, const struct table *t,
-                               const struct id_selection *ids, int64_t first, int64_t last)
-{
-    if (!is_wanted(db, t)) {
-        return;
-    }
-    const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
-    struct section s = {.db = db, .table = t};
-    const struct series *series = NULL;
-    for (size_t at = 0; (series = id_selection_next_in_memory(ids, t->series, &at)) != NULL;) {
-        add_range(&s, series, first, last);
-    }
-    struct ended_scan scan;
-    ended_scan_init(&scan, &now, t, id_selection_choice(ids));
-    while ((series = ended_scan_next(&scan)) != NULL) {
-        if (scan.woken == NULL) {
-            add_range(&s, series, first, last);
-        }
-    }
-    (void)!ended_scan_end(&scan, &db->ended_failure);
-    version_unpin(now.version);
-}
-
-void change_capture_delete_all(struct tsdb *db, const struct table *t, int64_t first, int64_t last)
-{
-    if (is_wanted(db, t)) {
-        add_range(&(struct section){.db = db, .table = t}, NULL, first, last);
-    }
-}
-
-void change_capture_delete_keys(struct tsdb *db, const struct table *t, const struct bytes *keys,
-                                size_t count, int64_t first, const int64_t *lasts)
-{
-    if (!is_wanted(db, t)) {
-        return;
-    }
-    struct section s = {.db = db, .table = t};
-    for (size_t i = 0; i < count; i++) {
-        const struct series *series = series_set_find(t->series, series_key_hash(keys[i]), keys[i]);
-        if (series != NULL && first <= lasts[i]) {
-            add_range(&s, series, first, lasts[i]);
-        }
-    }
-}
-
-void change_capture_tags(struct tsdb *db, const struct table *t, struct bytes before,
-                         struct bytes after)
-{
-    if (!is_wanted(db, t)) {
-        return;
-    }
-    struct section s = {.db = db, .table = t};
-    uint64_t number = add_series(&s, before);
-    struct buf *b = change_log_draft(db);
-    buf_put_varint(b, number);
-    buf_put_bytes(b, after);
-    change_log_add(db, CHANGE_SET_TAGS);
 }
 
 /* --- the catalog --- */

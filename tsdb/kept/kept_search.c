@@ -4,16 +4,13 @@
 
 #include "proto/archive_event.h"
 #include "proto/cluster_version.h"
-#include "proto/rollup_change.h"
-#include "proto/row_change.h"
-#include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire_message.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/kept/kept_rows.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/state/db.h"
-#include "tsdb/transaction/step_walk.h"
 
 enum {
     OVERDUE_MS = 60 * 60 * 1000,
@@ -38,15 +35,12 @@ static bool is_protected(const struct search *s, const struct table *t)
            (s->index == 0 || t->index_created <= s->checkpoint_index || t->declared.origin_id != 0);
 }
 
-static const struct table *find_table(const struct search *s, struct bytes database,
-                                      struct bytes name)
+static const struct table *find_table(const struct search *s, const struct logged_effect *x)
 {
-    struct table *t = NULL;
-    if (catalog_find(s->before->catalog, database, name, &t, NULL) != ERR_OK) {
-        /* The transaction may have renamed it. */
-        t = catalog_find(s->after, database, name, &t, NULL) == ERR_OK
-                ? catalog_relation(s->before->catalog, table_relation_id(t))
-                : NULL;
+    const struct table *t = logged_effect_table(x, s->before->catalog);
+    if (t == NULL) { /* the transaction may have renamed it */
+        t = logged_effect_table(x, s->after);
+        t = t != NULL ? catalog_relation(s->before->catalog, table_relation_id(t)) : NULL;
     }
     return t != NULL && is_protected(s, t) && series_set_total(t->series) > 0 ? t : NULL;
 }
@@ -170,116 +164,94 @@ static void compare_catalogs(struct search *s)
 
 /* --- rows and buckets --- */
 
-static void search_buckets(struct search *s, struct bytes body)
+/* What an effect destroys. Edits of single rows or series are a cause only if there are many. */
+struct damage {
+    enum { DAMAGE_NONE, DAMAGE_EDITS, DAMAGE_WIDE } extent;
+    enum kept_kind kind;
+    uint64_t count; /* rows or series; 0: unknown */
+};
+
+static struct damage damage_of_range(const struct logged_effect *x)
 {
-    struct rollup_change c;
-    if (rollup_change_read(body, &c, NULL) != ERR_OK ||
-        (c.action != ROLLUP_RECOMPUTE && c.action != ROLLUP_DELETE)) {
-        return;
-    }
-    const struct table *t = find_table(s, c.database, c.view);
-    if (t != NULL) {
-        add(s, c.action == ROLLUP_DELETE ? KEPT_DELETE : KEPT_RECOMPUTE, t,
-            estimate(s, t, c.first, c.last));
-    }
+    bool is_all = x->series == SERIES_OF_TABLE;
+    bool truncates = is_all && x->times.first == INT64_MIN && x->times.last == INT64_MAX;
+    bool has_series =
+        is_all || x->series == SERIES_BY_FILTERS || x->key_count > 0 || x->old_count > 0;
+    return (struct damage){has_series ? DAMAGE_WIDE : DAMAGE_NONE,
+                           truncates ? KEPT_TRUNCATE : KEPT_DELETE, x->old_count};
 }
 
-static void search_request(struct search *s, const struct command *command)
+static struct damage damage_of_retag(const struct logged_effect *x)
 {
-    struct command_object o = command_object(command);
-    const struct table *t = find_table(s, o.database, o.table);
-    bool has_from = false;
-    bool has_until = false;
-    uint64_t from = 0;
-    uint64_t until = 0;
-    const struct wire_target fields[] = {
-        wire_to_bool(PB_DELETE_REQUEST_HAS_FROM, &has_from),
-        wire_to_fixed64(PB_DELETE_REQUEST_FROM, &from),
-        wire_to_bool(PB_DELETE_REQUEST_HAS_UNTIL, &has_until),
-        wire_to_fixed64(PB_DELETE_REQUEST_UNTIL, &until),
-    };
-    if (t != NULL && command->kind == COMMAND_SET_TAGS) {
-        add(s, KEPT_UPDATE, t, 1);
-    } else if (t != NULL && WIRE_READ(command->body, fields)) {
-        add(s, KEPT_DELETE, t,
-            estimate(s, t, has_from ? (int64_t)from : INT64_MIN,
-                     has_until ? (int64_t)until : INT64_MAX));
+    if (x->series == SERIES_BY_FILTERS) {
+        return (struct damage){DAMAGE_WIDE, KEPT_UPDATE, 1};
     }
+    return (struct damage){DAMAGE_EDITS, KEPT_UPDATE,
+                           x->key_count > 0 ? x->key_count : KEPT_SMALL_ROWS_MAX + 1};
 }
 
-static void search_range(struct search *s, struct bytes body)
+static struct damage damage_of(const struct logged_effect *x)
 {
-    struct series_change c;
-    if (transaction_read_change(body, &c, NULL) != ERR_OK ||
-        (!c.all_series && c.key_count == 0 && c.row_count == 0)) {
-        return;
-    }
-    const struct table *t = find_table(s, c.database, c.table);
-    bool truncates = c.all_series && c.first == INT64_MIN && c.last == INT64_MAX;
-    if (t != NULL) {
-        add(s, truncates ? KEPT_TRUNCATE : KEPT_DELETE, t,
-            c.row_count != 0 ? c.row_count : estimate(s, t, c.first, c.last));
-    }
-}
-
-/* The rows that a step changes one by one, or the series whose tags it changes. */
-static uint64_t count_edits(const struct step *step)
-{
-    struct row_change rows;
-    struct series_change tags;
-    if (step->kind == STEP_SET_TAGS && transaction_read_change(step->body, &tags, NULL) == ERR_OK) {
-        return tags.key_count > 0 ? tags.key_count : KEPT_SMALL_ROWS_MAX + 1;
-    }
-    return step_traits(step->kind)->form == STEP_FORM_ROWS &&
-                   row_change_read(step, &rows, NULL) == ERR_OK
-               ? rows.row_count
-               : 0;
-}
-
-static void search_edits(struct search *s, struct bytes steps, bool is_small)
-{
-    struct cursor c = cursor_of(steps);
-    struct step step;
-    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        uint64_t count = count_edits(&step);
-        if (count == 0) {
-            continue;
+    switch (x->kind) {
+    case EFFECT_UPDATE:
+        return (struct damage){DAMAGE_EDITS, KEPT_UPDATE, x->old_count};
+    case EFFECT_REMOVE:
+        return (struct damage){DAMAGE_EDITS, KEPT_DELETE, x->old_count};
+    case EFFECT_DELETE_RANGE:
+        return damage_of_range(x);
+    case EFFECT_RETAG:
+        return damage_of_retag(x);
+    case EFFECT_BUCKETS:
+        if (x->action == ROLLUP_DELETE || x->action == ROLLUP_RECOMPUTE) {
+            return (struct damage){DAMAGE_WIDE,
+                                   x->action == ROLLUP_DELETE ? KEPT_DELETE : KEPT_RECOMPUTE, 0};
         }
-        struct command_object o = step_object(&step);
-        const struct table *t = find_table(s, o.database, o.table);
+        break;
+    case EFFECT_INSERT:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
+    }
+    return (struct damage){.extent = DAMAGE_NONE};
+}
+
+static void search_edits(struct search *s, const struct command *command, bool is_small)
+{
+    struct effect_reader r = effect_reader_of(command, NULL);
+    for (struct logged_effect x; effect_reader_next(&r, &x);) {
+        struct damage d = damage_of(&x);
+        const struct table *t = d.extent == DAMAGE_EDITS && d.count > 0 ? find_table(s, &x) : NULL;
         if (t != NULL && is_small) {
             const struct kept_cause small = cause_of(s, KEPT_SMALL_CHANGE);
             kept_causes_add(s->out, &small);
             return;
         }
         if (t != NULL) {
-            add(s, step.kind == STEP_REMOVE_ROWS ? KEPT_DELETE : KEPT_UPDATE, t, count);
+            add(s, d.kind, t, d.count);
         }
     }
 }
 
-static void search_steps(struct search *s, struct bytes steps)
+static void search_effects(struct search *s, const struct command *command)
 {
-    struct cursor c = cursor_of(steps);
-    struct step step;
-    struct definition_step d;
+    struct effect_reader r = effect_reader_of(command, NULL);
     struct stamp stamp = {0};
     uint64_t edit_count = 0;
-    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        edit_count += count_edits(&step);
-        if (step.kind == STEP_DELETE) {
-            search_range(s, step.body);
-        } else if (step.kind == STEP_STAMP) {
-            (void)!transaction_read_stamp(step.body, &stamp, NULL);
-        } else if (step.kind == STEP_DEFINITION &&
-                   definition_step_read(step.body, &d, NULL) == ERR_OK &&
-                   d.command == COMMAND_ROLLUP) {
-            search_buckets(s, d.body);
+    for (struct logged_effect x; effect_reader_next(&r, &x);) {
+        struct damage d = damage_of(&x);
+        const struct table *t = d.extent == DAMAGE_WIDE ? find_table(s, &x) : NULL;
+        if (t != NULL) {
+            add(s, d.kind, t, d.count != 0 ? d.count : estimate(s, t, x.times.first, x.times.last));
+        }
+        edit_count += d.extent == DAMAGE_EDITS ? d.count : 0;
+        if (x.step.kind == STEP_STAMP) {
+            (void)!transaction_read_stamp(x.body, &stamp, NULL);
         }
     }
     bool is_small = stamp.is_later_batch || (!stamp.is_wide && edit_count <= KEPT_SMALL_ROWS_MAX);
     if (edit_count > 0 && (!is_small || s->index != 0)) {
-        search_edits(s, steps, is_small);
+        search_edits(s, command, is_small);
     }
 }
 
@@ -340,13 +312,8 @@ static void search_command(struct search *s, const struct command *command)
         search_expiry(s, command->body);
         return;
     }
-    if (command->kind == COMMAND_TRANSACTION) {
-        search_steps(s, command->body);
-    } else if (command->kind == COMMAND_DELETE || command->kind == COMMAND_SET_TAGS) {
-        search_request(s, command);
-    } else if (command->kind == COMMAND_ROLLUP) {
-        search_buckets(s, command->body);
-    } else if (command->kind == COMMAND_ARCHIVE) {
+    search_effects(s, command);
+    if (command->kind == COMMAND_ARCHIVE) {
         search_point(s, command->body);
     }
     compare_catalogs(s);
@@ -361,8 +328,10 @@ static bool may_lose_definitions(enum command_kind kind)
 /* Returns NULL if the command can have no cause. */
 static struct version *pin_for(struct tsdb *db, enum command_kind kind)
 {
-    bool may_lose = may_lose_definitions(kind) || kind == COMMAND_SET_TAGS ||
-                    kind == COMMAND_ARCHIVE || command_has(kind, COMMAND_MAY_EMPTY_SERIES);
+    enum effect_kind effect = effect_kind_of_command(kind);
+    bool may_damage = effect != EFFECT_NONE && effect != EFFECT_INSERT && effect != EFFECT_REFRESH;
+    bool may_lose = may_damage || may_lose_definitions(kind) || kind == COMMAND_ARCHIVE ||
+                    command_has(kind, COMMAND_MAY_EMPTY_SERIES);
     if (!may_lose || tsdb_cluster_version(db) < CLUSTER_VERSION_5) {
         return NULL;
     }
@@ -384,11 +353,10 @@ static struct catalog *predict_catalog(struct catalog *before, const struct comm
         return after;
     }
     struct step_walk w = step_walk_begin(before, NULL, 1);
-    struct cursor c = cursor_of(command->body);
-    struct step step;
     w.is_lenient = true;
-    for (bool goes_on = command->kind == COMMAND_TRANSACTION; goes_on && c.size > 0;) {
-        goes_on = step_walk_next(&w, &c, &step, &e) == ERR_OK;
+    struct effect_reader r = effect_reader_of(command, &w);
+    for (struct logged_effect x; effect_reader_next(&r, &x);) {
+        /* The walk applies the definitions. */
     }
     after = catalog_ref(w.catalog);
     step_walk_end(&w);

@@ -1,10 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps the states of the levels of history in step with their definitions. */
+/* Keeps the levels of history in step with their definitions, and with deletes. */
 #include "tsdb/rollup/history_hooks.h"
 
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/history.h"
+#include "tsdb/core/id_list.h"
+#include "tsdb/rollup/history_times.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_store.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 static bool gains_old_column(const struct catalog *before, const struct rollup_definition *old,
                              const struct rollup_definition *d)
@@ -49,5 +54,85 @@ void history_follow_catalog(const struct tsdb *db, struct version *next, uint64_
             rollups_mark(&next->rollups, level->id,
                          rollup_mark_of_all(db, index, INT64_MIN, INT64_MAX));
         }
+    }
+}
+
+/* --- deletes --- */
+
+/* 'series' comes from effect_list_series(). NULL: all. */
+static void remove_frozen(struct tsdb *db, const struct table *level, const struct id_list *series,
+                          struct time_range times, uint64_t index)
+{
+    int64_t frozen = rollups_find(db->versions.current->rollups, level->id)->frozen;
+    struct time_range starts = history_starts_within(level, times);
+    if (starts.first >= frozen || starts.first > starts.last) {
+        return;
+    }
+    starts.last = starts.last < frozen ? starts.last : frozen - 1;
+    struct store_change c = {.db = db, .view = level, .index = index};
+    if (series == NULL) {
+        store_change_remove_all(&c, starts);
+    }
+    for (size_t i = 0; series != NULL && i < series->count; i++) {
+        struct twin_room room;
+        const struct series *twin =
+            rollup_twin_find(level->store, series->items[i] / VGROUP_COUNT, &room);
+        if (twin != NULL) {
+            store_change_remove(&c, twin, starts);
+        }
+    }
+    struct version next = versions_copy(&db->versions);
+    store_change_end(&c, &next);
+    versions_put(&db->versions, next);
+}
+
+static void follow_delete(const struct effect_context *c, const struct effect *x)
+{
+    struct tsdb *db = c->db;
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(db->versions.current->catalog, x->table, levels);
+    if (count == 0) {
+        return;
+    }
+    bool has_tags = !series_selection_is_whole(&x->series);
+    bool removes = x->times.first == INT64_MIN ? x->times.last == INT64_MAX : has_tags;
+    struct id_list series = {0};
+    if (removes && has_tags) {
+        effect_list_series(db, x, &series);
+    }
+    for (size_t i = 0; removes && i < count; i++) {
+        remove_frozen(db, levels[i], has_tags ? &series : NULL, x->times, c->index);
+    }
+    const struct version *v = db->versions.current;
+    if (!has_tags && x->times.first == INT64_MIN && x->times.last < INT64_MAX) {
+        struct version next = versions_copy(&db->versions);
+        rollups_freeze_stored(&next.rollups, levels[0]->id, x->times.last);
+        versions_put(&db->versions, next);
+    } else if (removes ? history_is_cut(v, x->table, x->times)
+                       : x->times.first < rollups_find(v->rollups, levels[0]->id)->frozen) {
+        write_losses_add(c->losses,
+                         &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
+                                                    .count = 1, .table_id = levels[0]->id}});
+    }
+    id_list_deinit(&series);
+}
+
+void history_observe(const struct effect_context *c, const struct effect *x)
+{
+    switch (x->kind) {
+    case EFFECT_DELETE_RANGE:
+        if (x->series.form == SERIES_BY_FILTERS && x->series.count > 0) {
+            follow_delete(c, x);
+        }
+        break;
+    case EFFECT_INSERT:
+    case EFFECT_UPDATE:
+    case EFFECT_REMOVE:
+    case EFFECT_RETAG:
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
     }
 }

@@ -8,6 +8,7 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
+#include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -116,9 +117,11 @@ static void carry_out(struct tsdb *db, const struct rollup_refresh *r, const str
     versions_put(&db->versions, v);
 }
 
-enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t index,
+enum err_code rollup_apply_refresh(const struct effect_context *context, struct bytes body,
                                    struct err *e)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     struct rollup_refresh r;
     enum err_code code = rollup_refresh_read(body, &r, e);
     if (code != ERR_OK) {
@@ -142,6 +145,7 @@ enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t 
         return err_set(e, ERR_INVALID, "the buckets of a refresh are malformed");
     }
     carry_out(db, &r, view, index);
+    observers_announce(context, &(struct effect){.kind = EFFECT_REFRESH, .table = view});
     return ERR_OK;
 }
 
@@ -391,12 +395,15 @@ static bool outdates_unfreezing(const struct version *v, const struct request *r
             (freezes && r->change.last < rollups_find(v->rollups, r->view->id)->frozen));
 }
 
-enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index)
+struct effect rollup_apply_change(const struct effect_context *context, struct bytes body)
 {
+    struct tsdb *db = context->db;
+    uint64_t index = context->index;
     struct request r;
     enum err_code code = read_request(db->versions.current->catalog, body, &r, NULL);
     CHECK(code == ERR_OK);
     struct version v = versions_copy(&db->versions);
+    int64_t dirty = rollup_first_dirty(rollups_find(v.rollups, r.view->id));
     struct store_change c = {.db = db, .view = r.view, .index = index};
     if (r.change.action == ROLLUP_RECOMPUTE) {
         thaw(&r, &c, &v.rollups);
@@ -422,5 +429,11 @@ enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint6
         store_change_end(&c, &v);
     }
     versions_put(&db->versions, v);
-    return r.change.action;
+    const struct effect x = {.kind = EFFECT_BUCKETS,
+                             .table = r.view,
+                             .times = {r.change.first, r.change.last},
+                             .action = r.change.action,
+                             .was_dirty = dirty <= r.change.last};
+    observers_announce(context, &x);
+    return x;
 }

@@ -5,6 +5,7 @@
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_APPLY_H
 
 #include "proto/rollup_change.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/state/db.h"
 
 /* Applies a ROLLUP_ADVANCE. It moves each view's watermark to the last bucket that has ended, and
@@ -19,8 +20,8 @@ int64_t rollup_watermark_at(const struct table *view, uint64_t time_ms);
 
 /* Applies a ROLLUP_REFRESH (rollup_refresh.h). ERR_STATE: another refresh has overtaken it, or the
  * view was dropped. */
-MUST_CHECK enum err_code rollup_apply_refresh(struct tsdb *db, struct bytes body, uint64_t index,
-                                              struct err *e);
+MUST_CHECK enum err_code rollup_apply_refresh(const struct effect_context *context,
+                                              struct bytes body, struct err *e);
 
 /* Validates a ROLLUP command (proto/rollup_change.h). Adds upper bounds on the series and tag bytes
  * that it creates to the two counters. Fails with ERR_NOT_FOUND, ERR_STATE or ERR_INVALID. Any
@@ -33,7 +34,7 @@ MUST_CHECK enum err_code rollup_check_change(const struct catalog *catalog, stru
 MUST_CHECK enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body,
                                              struct err *e);
 /* Applies a ROLLUP command that has passed rollup_check_change() and rollup_check_freeze(), and
- * returns its action. */
-enum rollup_action rollup_apply_change(struct tsdb *db, struct bytes body, uint64_t index);
+ * returns the effect that it has announced. */
+struct effect rollup_apply_change(const struct effect_context *context, struct bytes body);
 
 #endif

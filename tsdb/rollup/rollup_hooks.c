@@ -4,6 +4,7 @@
 #include "tsdb/rollup/rollup_hooks.h"
 
 #include "base/mem.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/query/buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -40,11 +41,23 @@ static void add_marks(struct tsdb *db, uint64_t table_id, const struct rollup_ma
     versions_put(&db->versions, v);
 }
 
-void rollup_note_delete(struct tsdb *db, uint64_t table_id, struct rollup_mark mark)
+static struct rollup_mark mark_of_span(const struct effect_context *c, struct series_run span,
+                                       struct time_range times)
 {
-    if (mark.first <= mark.last && mark.series_first <= mark.series_last &&
-        rollup_is_source(db->versions.current, table_id)) {
-        add_marks(db, table_id, &mark, 1);
+    struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, times.first, times.last);
+    mark.series_first = span.first;
+    mark.series_last = span.last;
+    return mark;
+}
+
+static void mark_range(const struct effect_context *c, const struct effect *x)
+{
+    struct rollup_mark mark =
+        x->series.form == SERIES_OF_TABLE
+            ? rollup_mark_of_all(c->db, c->index, x->times.first, x->times.last)
+            : mark_of_span(c, x->span, x->times);
+    if (mark.series_first <= mark.series_last) {
+        add_marks(c->db, x->table->id, &mark, 1);
     }
 }
 
@@ -65,16 +78,16 @@ bool rollup_reads_tags(const struct version *v, uint64_t table_id)
     return false;
 }
 
-void rollup_note_tags(struct tsdb *db, uint64_t table_id, uint64_t first, uint64_t last,
-                      uint64_t index)
+/* Only the views whose buckets depend on such tags become dirty. */
+static void mark_retagged(const struct effect_context *c, const struct effect *x)
 {
-    if (first > last || !rollup_reads_tags(db->versions.current, table_id)) {
+    struct tsdb *db = c->db;
+    uint64_t table_id = x->table->id;
+    if (x->span.first > x->span.last || !rollup_reads_tags(db->versions.current, table_id)) {
         return;
     }
     struct version v = versions_copy(&db->versions);
-    struct rollup_mark mark = rollup_mark_of_all(db, index, INT64_MIN, INT64_MAX);
-    mark.series_first = first;
-    mark.series_last = last;
+    struct rollup_mark mark = mark_of_span(c, x->span, (struct time_range){INT64_MIN, INT64_MAX});
     for (size_t i = 0; i < rollups_count(v.rollups); i++) {
         if (follows_tags(&v, v.rollups->items[i], table_id)) {
             rollups_mark(&v.rollups, v.rollups->items[i]->id, mark);
@@ -198,108 +211,34 @@ static void mark_late(struct tsdb *db, struct late_rows *l, const struct write_b
     }
 }
 
-int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64_t index)
+void rollup_admit_insert(const struct version *v, struct effect *x)
 {
-    const struct rollups *all = db->versions.current->rollups;
-    struct late_rows l;
-    if (!begin_late(&l, all, w->table->id)) {
-        return INT64_MIN;
+    const struct write_batch *w = x->new;
+    if (!rollup_is_source(v, w->table->id)) {
+        return;
     }
     int64_t lowest = INT64_MAX;
     for (size_t row = 0; row < w->row_count; row++) {
         lowest = write_batch_time(w, row) < lowest ? write_batch_time(w, row) : lowest;
     }
     /* Use the time that the voters agreed on, so that one leader's wrong clock cannot drop rows. */
-    int64_t cutoff = all->time_ms > 0
-                         ? rollup_floor_at(db->versions.current, w->table, all->time_ms)
-                         : INT64_MIN;
-    if (lowest < l.end) {
-        l.first = cutoff > l.first ? cutoff : l.first;
-        mark_late(db, &l, w, NULL, index);
-    }
-    return lowest < cutoff ? cutoff : INT64_MIN;
+    uint64_t time_ms = v->rollups->time_ms;
+    int64_t cutoff = time_ms > 0 ? rollup_floor_at(v, w->table, time_ms) : INT64_MIN;
+    x->cutoff = lowest < cutoff ? cutoff : INT64_MIN;
+    x->times.first = lowest;
 }
 
-uint64_t rollup_expiry_time_us(const struct tsdb *db, const struct table *t)
+static void mark_inserted(const struct effect_context *c, const struct effect *x)
 {
-    return rollup_is_source(db->versions.current, t->id) ? 0 : tsdb_commit_time_us(db);
-}
-
-/* The start of the first bucket that is within the retention of the view. */
-static int64_t first_kept(const struct version *v, const struct rollup_state *s, uint64_t now_ms)
-{
-    return rollup_round_up(&s->scale,
-                           table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
-}
-
-/* Does not count rows before the table's cutoff, which are reported as expired, or rows past the
- * view's own retention. */
-void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
-                         struct write_losses *losses)
-{
-    const struct version *v = db->versions.current;
-    uint64_t now_ms = tsdb_commit_time_us(db) / 1000;
-    struct write_losses most = {0};
-    const struct rollup_state *s = NULL;
-    for (size_t at = 0; (s = rollups_next_of(v->rollups, w->table->id, &at)) != NULL;) {
-        int64_t first = w->table->time_floor;
-        first = cutoff > first ? cutoff : first;
-        if (first >= s->frozen) {
-            continue;
-        }
-        int64_t kept = first_kept(v, s, now_ms);
-        first = kept > first ? kept : first;
-        uint64_t count = 0;
-        for (size_t row = 0; row < w->row_count; row++) {
-            count +=
-                write_batch_time(w, row) >= first && write_batch_time(w, row) < s->frozen ? 1 : 0;
-        }
-        if (count > most.of[WRITE_LOSS_FROZEN_ROWS].count) {
-            most.of[WRITE_LOSS_FROZEN_ROWS] =
-                (struct write_loss){.count = count, .table_id = s->id};
-        }
-    }
-    write_losses_add(losses, &most);
-}
-
-void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
-                                struct write_losses *losses)
-{
-    const struct version *v = db->versions.current;
-    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
-        const struct rollup_state *s = v->rollups->items[i];
-        if (s->source_id != table_id || times.first >= s->frozen) {
-            continue;
-        }
-        /* SQL and range_delete_history() report what remains of history. */
-        if (table_is_history(catalog_table_of_id(v->catalog, s->id))) {
-            continue;
-        }
-        int64_t kept = first_kept(v, s, tsdb_commit_time_us(db) / 1000);
-        if (kept < s->frozen && kept <= times.last && times.first <= times.last) {
-            write_losses_add(losses, &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
-                                                                .count = 1, .table_id = s->id}});
-            return;
-        }
+    struct late_rows l;
+    if (begin_late(&l, c->db->versions.current->rollups, x->table->id) && x->times.first < l.end) {
+        l.first = x->cutoff > l.first ? x->cutoff : l.first;
+        mark_late(c->db, &l, x->new, NULL, c->index);
     }
 }
 
-void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
-                                 struct write_losses *losses)
-{
-    if (!rollup_is_source(db->versions.current, w->table->id)) {
-        return;
-    }
-    struct time_range times = {INT64_MAX, INT64_MIN};
-    for (size_t row = 0; row < w->row_count; row++) {
-        int64_t time = write_batch_time(w, row);
-        times.first = time < times.first ? time : times.first;
-        times.last = time > times.last ? time : times.last;
-    }
-    rollup_count_frozen_delete(db, w->table->id, times, losses);
-}
-
-void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index)
+/* The batch's series need not be resolved. */
+static void mark_rows(struct tsdb *db, const struct write_batch *w, uint64_t index)
 {
     struct late_rows l;
     if (!begin_late(&l, db->versions.current->rollups, w->table->id)) {
@@ -314,6 +253,36 @@ void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t ind
     }
     mark_late(db, &l, w, ids, index);
     mem_free(ids);
+}
+
+/* A change of buckets marks the views that are stacked on them itself (rollup_apply.h). */
+void rollup_observe(const struct effect_context *c, const struct effect *x)
+{
+    if (!rollup_is_source(c->db->versions.current, x->table->id)) {
+        return;
+    }
+    switch (x->kind) {
+    case EFFECT_INSERT:
+        mark_inserted(c, x);
+        break;
+    case EFFECT_UPDATE:
+        mark_rows(c->db, x->new, c->index);
+        break;
+    case EFFECT_REMOVE:
+        mark_rows(c->db, x->old, c->index);
+        break;
+    case EFFECT_DELETE_RANGE:
+        mark_range(c, x);
+        break;
+    case EFFECT_RETAG:
+        mark_retagged(c, x);
+        break;
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
+    }
 }
 
 /* --- expiry --- */

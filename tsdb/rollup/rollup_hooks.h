@@ -8,35 +8,18 @@
 #include "tsdb/rollup/rollup_marks.h"
 #include "tsdb/state/db.h"
 
+struct effect;
+struct effect_context;
+
 /* Returns a dirty mark for the times [first, last] of all existing series. */
 struct rollup_mark rollup_mark_of_all(const struct tsdb *db, uint64_t index, int64_t first,
                                       int64_t last);
 
-/* Marks the stored buckets that an insert's rows fall into as dirty. The batch's series must be
- * resolved. Returns the time before which its rows must be dropped, or INT64_MIN. */
-int64_t rollup_admit_insert(struct tsdb *db, const struct write_batch *w, uint64_t index);
-/* Returns the commit time to pass to write_losses_count(). It is 0 for a table with materialized
- * views, because they still count a row past the retention until its whole bucket expires. */
-uint64_t rollup_expiry_time_us(const struct tsdb *db, const struct table *t);
-/* Adds to 'losses' the inserted or updated rows that the table keeps, but that a view misses
- * because their bucket is frozen. */
-void rollup_count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
-                         struct write_losses *losses);
-/* These add one loss to 'losses' if a delete overlaps frozen buckets, which a view of the table
- * keeps unchanged. */
-void rollup_count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
-                                struct write_losses *losses);
-void rollup_count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
-                                 struct write_losses *losses);
-/* Marks the stored buckets of updated or deleted rows as dirty. The batch's series need not be
- * resolved. */
-void rollup_note_rows(struct tsdb *db, const struct write_batch *w, uint64_t index);
-/* Marks the buckets that a range delete affects as dirty, in the views of the table. */
-void rollup_note_delete(struct tsdb *db, uint64_t table_id, struct rollup_mark mark);
-/* Marks the series with ids 'first' to 'last', whose tags have changed, as dirty in the views whose
- * buckets depend on such tags. */
-void rollup_note_tags(struct tsdb *db, uint64_t table_id, uint64_t first, uint64_t last,
-                      uint64_t index);
+/* Call it before an insert is stored. If the table has views, it sets the effect's cutoff and its
+ * first time. */
+void rollup_admit_insert(const struct version *v, struct effect *x);
+/* An observer (tsdb/apply/observers.h), which marks the stored buckets of a change as dirty. */
+void rollup_observe(const struct effect_context *c, const struct effect *x);
 /* Marks all buckets that are not frozen as dirty, after data was lost. */
 void rollup_note_loss(struct tsdb *db, uint64_t index);
 

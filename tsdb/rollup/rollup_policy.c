@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Detects changes that reach buckets older than a materialized view's start_offset, so that the
- * writer can be warned. */
+/* Detects changes that reach frozen buckets, or buckets older than a view's start_offset. */
 #include "tsdb/rollup/rollup_policy.h"
 
+#include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 
 enum { MONTH_DAYS = 30, DAY_MS = 86400000 };
@@ -13,6 +13,83 @@ static void add_loss(struct write_losses *losses, enum write_loss_kind kind, uin
     one.of[kind] = (struct write_loss){.count = 1, .table_id = view_id};
     write_losses_add(losses, &one);
 }
+
+/* --- frozen buckets --- */
+
+/* The start of the first bucket that is within the retention of the view. */
+static int64_t first_kept(const struct version *v, const struct rollup_state *s, uint64_t now_ms)
+{
+    return rollup_round_up(&s->scale,
+                           table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
+}
+
+/* Does not count rows before the table's cutoff, which are reported as expired, or rows past the
+ * view's own retention. */
+static void count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
+                         struct write_losses *losses)
+{
+    const struct version *v = db->versions.current;
+    uint64_t now_ms = tsdb_commit_time_us(db) / 1000;
+    struct write_losses most = {0};
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(v->rollups, w->table->id, &at)) != NULL;) {
+        int64_t first = w->table->time_floor;
+        first = cutoff > first ? cutoff : first;
+        if (first >= s->frozen) {
+            continue;
+        }
+        int64_t kept = first_kept(v, s, now_ms);
+        first = kept > first ? kept : first;
+        uint64_t count = 0;
+        for (size_t row = 0; row < w->row_count; row++) {
+            count +=
+                write_batch_time(w, row) >= first && write_batch_time(w, row) < s->frozen ? 1 : 0;
+        }
+        if (count > most.of[WRITE_LOSS_FROZEN_ROWS].count) {
+            most.of[WRITE_LOSS_FROZEN_ROWS] =
+                (struct write_loss){.count = count, .table_id = s->id};
+        }
+    }
+    write_losses_add(losses, &most);
+}
+
+static void count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
+                                struct write_losses *losses)
+{
+    const struct version *v = db->versions.current;
+    for (size_t i = 0; i < rollups_count(v->rollups); i++) {
+        const struct rollup_state *s = v->rollups->items[i];
+        if (s->source_id != table_id || times.first >= s->frozen) {
+            continue;
+        }
+        /* SQL and history_observe() report what remains of history. */
+        if (table_is_history(catalog_table_of_id(v->catalog, s->id))) {
+            continue;
+        }
+        int64_t kept = first_kept(v, s, tsdb_commit_time_us(db) / 1000);
+        if (kept < s->frozen && kept <= times.last && times.first <= times.last) {
+            add_loss(losses, WRITE_LOSS_FROZEN_DELETES, s->id);
+            return;
+        }
+    }
+}
+
+static void count_frozen_removal(const struct tsdb *db, const struct write_batch *w,
+                                 struct write_losses *losses)
+{
+    if (!rollup_is_source(db->versions.current, w->table->id)) {
+        return;
+    }
+    struct time_range times = {INT64_MAX, INT64_MIN};
+    for (size_t row = 0; row < w->row_count; row++) {
+        int64_t time = write_batch_time(w, row);
+        times.first = time < times.first ? time : times.first;
+        times.last = time > times.last ? time : times.last;
+    }
+    count_frozen_delete(db, w->table->id, times, losses);
+}
+
+/* --- the start_offset --- */
 
 /* Returns now minus the view's start_offset, in the view's time unit. The sums cannot overflow,
  * because the month and day fields have 32 bits. */
@@ -63,7 +140,7 @@ static bool has_row_within(const struct write_batch *w, struct time_range times,
     return false;
 }
 
-void rollup_count_followed_rows(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
+static void count_followed_rows(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
                                 struct write_losses *losses)
 {
     const struct rollups *all = db->versions.current->rollups;
@@ -76,7 +153,7 @@ void rollup_count_followed_rows(const struct tsdb *db, const struct write_batch 
     }
 }
 
-void rollup_count_followed_range(const struct tsdb *db, uint64_t input_id, struct time_range times,
+static void count_followed_range(const struct tsdb *db, uint64_t input_id, struct time_range times,
                                  struct write_losses *losses)
 {
     const struct rollups *all = db->versions.current->rollups;
@@ -89,18 +166,50 @@ void rollup_count_followed_range(const struct tsdb *db, uint64_t input_id, struc
     }
 }
 
-void rollup_count_change(const struct tsdb *db, const struct rollup_change *change,
-                         struct write_losses *losses)
+/* --- effects --- */
+
+static void count_range(const struct effect_context *c, const struct effect *x)
 {
-    const struct rollup_state *s = rollups_find(db->versions.current->rollups, change->view_id);
-    struct table *view = NULL;
-    if (change->action == ROLLUP_DELETE &&
-        catalog_find(db->versions.current->catalog, change->database, change->view, &view, NULL) ==
-            ERR_OK) {
-        rollup_count_followed_range(db, view->id, (struct time_range){change->first, change->last},
-                                    losses);
-    } else if (change->action == ROLLUP_KEEP && s != NULL &&
-               rollup_first_dirty(s) <= change->last) {
-        add_loss(losses, WRITE_LOSS_STALE_BUCKETS, s->id);
+    if (series_selection_is_unmatched(&x->series)) {
+        return;
+    }
+    if (!x->keeps_buckets) {
+        count_frozen_delete(c->db, x->table->id, x->times, c->losses);
+    }
+    count_followed_range(c->db, x->table->id, x->times, c->losses);
+}
+
+void rollup_policy_observe(const struct effect_context *c, const struct effect *x)
+{
+    if (x->is_copy || rollups_count(c->db->versions.current->rollups) == 0) {
+        return;
+    }
+    switch (x->kind) {
+    case EFFECT_INSERT:
+    case EFFECT_UPDATE:
+        count_frozen(c->db, x->new, x->cutoff, c->losses);
+        count_followed_rows(c->db, x->new, x->cutoff, c->losses);
+        break;
+    case EFFECT_REMOVE:
+        if (!x->keeps_buckets) {
+            count_frozen_removal(c->db, x->old, c->losses);
+        }
+        count_followed_rows(c->db, x->old, INT64_MIN, c->losses);
+        break;
+    case EFFECT_DELETE_RANGE:
+        count_range(c, x);
+        break;
+    case EFFECT_BUCKETS:
+        if (x->action == ROLLUP_DELETE) {
+            count_followed_range(c->db, x->table->id, x->times, c->losses);
+        } else if (x->action == ROLLUP_KEEP && x->was_dirty) {
+            add_loss(c->losses, WRITE_LOSS_STALE_BUCKETS, x->table->id);
+        }
+        break;
+    case EFFECT_RETAG:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
     }
 }

@@ -3,10 +3,10 @@
  * limits. */
 #include "tsdb/series/series_growth.h"
 
-#include "proto/transaction.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/index_map.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/store/write_batch.h"
 
 /* A hash table entry: either one new series, or, with an empty key, the count of a table's new
@@ -80,14 +80,22 @@ enum err_code series_growth_check(const struct series_limits *limits, const stru
 {
     struct growth g = {.limits = limits, .catalog = catalog};
     enum err_code code = ERR_OK;
-    if (command->kind == COMMAND_WRITE) {
-        code = check_write(&g, command->body, e);
-    }
-    struct cursor c = cursor_of(command->body);
-    struct step step;
-    while (command->kind == COMMAND_TRANSACTION && code == ERR_OK && c.size > 0 &&
-           transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        code = step.kind == STEP_WRITE ? check_write(&g, step.body, e) : ERR_OK;
+    struct effect_reader r = effect_reader_of(command, NULL);
+    for (struct logged_effect x; code == ERR_OK && effect_reader_next(&r, &x);) {
+        switch (x.kind) {
+        case EFFECT_INSERT:
+            code = check_write(&g, x.body, e);
+            break;
+        case EFFECT_UPDATE:
+        case EFFECT_REMOVE:
+        case EFFECT_DELETE_RANGE:
+        case EFFECT_RETAG:
+        case EFFECT_BUCKETS:
+        case EFFECT_REFRESH:
+        case EFFECT_RECALL:
+        case EFFECT_NONE:
+            break;
+        }
     }
     write_batch_deinit(&g.batch);
     index_map_deinit(&g.series);

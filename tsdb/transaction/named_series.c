@@ -2,13 +2,13 @@
 /* Reads the series keys out of every kind of command and step that has some. */
 #include "tsdb/transaction/named_series.h"
 #include "proto/rollup_change.h"
-#include "proto/table_steps.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/effect/effect_reader.h"
+#include "tsdb/query/scan_protobuf.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/transaction/recall_step.h"
 #include "tsdb/transaction/row_step.h"
-#include "tsdb/transaction/step_walk.h"
 
 static bool has_ended(const struct table *t)
 {
@@ -45,34 +45,64 @@ static void name_batch(struct series_naming *n, const struct write_batch *w)
     }
 }
 
-static void name_changed_rows(struct series_naming *n, const struct catalog *catalog,
-                              const struct step *step)
+static void name_rows(struct series_naming *n, const struct catalog *catalog,
+                      const struct logged_effect *x)
 {
-    struct command_object o = step_object(step);
-    struct table *t = NULL;
-    if (catalog_find(catalog, o.database, o.table, &t, NULL) != ERR_OK || !has_ended(t)) {
+    if (!has_ended(logged_effect_table(x, catalog))) {
         return;
     }
-    enum step_form form = step_traits(step->kind)->form;
     struct row_step rows = {.old.after_gaps = n->after_gaps};
-    struct series_change change;
     struct err e;
-    if ((form == STEP_FORM_WRITE &&
-         write_batch_read(&rows.old, catalog, step->body, &e) == ERR_OK) ||
-        (form == STEP_FORM_ROWS &&
-         row_step_read(&rows, catalog, step, n->after_gaps, &e) == ERR_OK)) {
+    enum err_code code = x->kind == EFFECT_INSERT
+                             ? write_batch_read(&rows.old, catalog, x->body, &e)
+                             : row_step_read(&rows, catalog, &x->step, n->after_gaps, &e);
+    if (code == ERR_OK) {
         name_batch(n, &rows.old);
-    } else if (form == STEP_FORM_SERIES &&
-               transaction_read_change(step->body, &change, &e) == ERR_OK) {
-        struct cursor in = cursor_of(step->body);
+    }
+    row_step_deinit(&rows);
+}
+
+/* A delete without filters reads no ended file. */
+static void name_filtered(struct series_naming *n, const struct catalog *catalog,
+                          const struct logged_effect *x)
+{
+    struct scan_request r;
+    struct err e;
+    if (n->visit_filters == NULL ||
+        scan_protobuf_read_delete(&r, catalog, x->body, n->after_gaps, &e) != ERR_OK) {
+        return;
+    }
+    if (r.filter_count > 0 || x->kind == EFFECT_RETAG) {
+        n->failure.code = n->visit_filters(n->context, &r, &n->failure);
+    }
+    scan_request_deinit(&r);
+}
+
+static void name_selected(struct series_naming *n, const struct catalog *catalog,
+                          const struct logged_effect *x)
+{
+    const struct table *t = logged_effect_table(x, catalog);
+    if (!has_ended(t) || n->failure.code != ERR_OK) {
+        return;
+    }
+    struct cursor in = cursor_of(x->body);
+    switch (x->series) {
+    case SERIES_BY_KEYS:
         for (struct bytes key; transaction_next_key(&in, &key);) {
             name_key(n, t, key);
         }
-        if (change.ids.size > 0 && n->visit_ids != NULL && n->failure.code == ERR_OK) {
-            n->failure.code = n->visit_ids(n->context, t, change.ids, &n->failure);
+        break;
+    case SERIES_BY_IDS:
+        if (n->visit_ids != NULL) {
+            n->failure.code = n->visit_ids(n->context, t, x->ids, &n->failure);
         }
+        break;
+    case SERIES_BY_FILTERS:
+        name_filtered(n, catalog, x);
+        break;
+    case SERIES_OF_TABLE:
+        break;
     }
-    row_step_deinit(&rows);
 }
 
 static const struct table *source_of(const struct catalog *catalog, const struct table *view)
@@ -83,23 +113,20 @@ static const struct table *source_of(const struct catalog *catalog, const struct
 }
 
 static void name_changed_buckets(struct series_naming *n, const struct catalog *catalog,
-                                 struct bytes body)
+                                 const struct logged_effect *x)
 {
-    struct rollup_change change;
-    struct table *view = NULL;
-    struct err e;
-    if (rollup_change_read(body, &change, &e) != ERR_OK ||
-        catalog_find(catalog, change.database, change.view, &view, &e) != ERR_OK ||
-        !has_ended(source_of(catalog, view))) {
+    const struct table *view = logged_effect_table(x, catalog);
+    const struct table *source = source_of(catalog, view);
+    if (!has_ended(source)) {
         return;
     }
-    const struct table *source = source_of(catalog, view);
-    struct cursor in = cursor_of(body);
+    struct cursor in = cursor_of(x->body);
     for (struct bytes key; rollup_change_next_key(&in, &key);) {
         name_key(n, source, key);
     }
     struct rollup_record record = {0};
-    in = cursor_of(body);
+    struct err e;
+    in = cursor_of(x->body);
     for (struct bytes encoded; rollup_change_next_record(&in, &encoded) &&
                                rollup_record_read(&record, view, source, encoded, &e) == ERR_OK;) {
         name_key(n, source, buf_bytes(&record.key));
@@ -120,56 +147,54 @@ static void name_refreshed(struct series_naming *n, const struct catalog *catalo
     }
 }
 
-void named_series_of_step(struct series_naming *n, const struct catalog *catalog,
-                          const struct step *step)
+static void name_effect(struct series_naming *n, const struct catalog *catalog,
+                        const struct logged_effect *x)
 {
-    struct definition_step d;
-    if (step_changes_rows(step->kind)) {
-        name_changed_rows(n, catalog, step);
-    } else if (step->kind == STEP_RECALL) {
-        recall_step_visit_keys(catalog, step->body, name_key, n);
-    } else if (step->kind == STEP_DEFINITION &&
-               definition_step_read(step->body, &d, NULL) == ERR_OK &&
-               d.command == COMMAND_ROLLUP) {
-        name_changed_buckets(n, catalog, d.body);
+    switch (x->kind) {
+    case EFFECT_INSERT:
+    case EFFECT_UPDATE:
+    case EFFECT_REMOVE:
+        name_rows(n, catalog, x);
+        break;
+    case EFFECT_DELETE_RANGE:
+    case EFFECT_RETAG:
+        name_selected(n, catalog, x);
+        break;
+    case EFFECT_BUCKETS:
+        name_changed_buckets(n, catalog, x);
+        break;
+    case EFFECT_REFRESH:
+        name_refreshed(n, catalog, x->body);
+        break;
+    case EFFECT_RECALL:
+        recall_step_visit_keys(catalog, x->body, name_key, n);
+        break;
+    case EFFECT_NONE:
+        break;
     }
 }
 
-static void name_steps(struct series_naming *n, const struct catalog *catalog, struct bytes steps,
-                       const struct write_batch *lone_write)
+void named_series_of_step(struct series_naming *n, const struct catalog *catalog,
+                          const struct step *step)
 {
-    struct step_walk walk = step_walk_begin(catalog, NULL, n->index);
-    struct step step;
-    struct err e;
-    walk.is_lenient = true;
-    for (struct cursor in = cursor_of(steps);
-         in.size > 0 && step_walk_next(&walk, &in, &step, &e) == ERR_OK;) {
-        if (step.kind == STEP_WRITE && lone_write != NULL) {
-            name_batch(n, lone_write);
-        } else {
-            named_series_of_step(n, walk.catalog, &step);
-        }
-    }
-    step_walk_end(&walk);
+    const struct logged_effect x = logged_effect_of_step(step);
+    name_effect(n, catalog, &x);
 }
 
 void named_series_of_command(struct series_naming *n, const struct catalog *catalog,
                              const struct command *command, struct parsed_write *parsed)
 {
-    struct bytes body = command->body;
-    if (command->kind == COMMAND_WRITE) {
-        const struct write_batch *w = parsed_write_batch(parsed, catalog, body);
+    struct step_walk walk = step_walk_begin(catalog, NULL, n->index);
+    walk.is_lenient = true;
+    struct effect_reader r = effect_reader_of(command, &walk);
+    for (struct logged_effect x; effect_reader_next(&r, &x);) {
+        const struct write_batch *w =
+            x.kind == EFFECT_INSERT ? parsed_write_batch(parsed, catalog, x.body) : NULL;
         if (w != NULL) {
             name_batch(n, w);
         } else {
-            name_changed_rows(n, catalog, &(struct step){STEP_WRITE, body});
+            name_effect(n, walk.catalog, &x);
         }
-    } else if (command->kind == COMMAND_TRANSACTION) {
-        name_steps(n, catalog, body,
-                   parsed_write_batch(parsed, catalog, transaction_lone_write(body)));
-    } else if (command->kind == COMMAND_ROLLUP) {
-        name_changed_buckets(n, catalog, body);
-    } else if (command->kind == COMMAND_ROLLUP_REFRESH) {
-        name_refreshed(n, catalog, body);
     }
+    step_walk_end(&walk);
 }

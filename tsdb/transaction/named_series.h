@@ -10,6 +10,8 @@
 #include "proto/transaction.h"
 #include "tsdb/store/parsed_write.h"
 
+struct scan_request;
+
 struct series_naming {
     uint64_t index;  /* the series in memory are those after this log index */
     bool after_gaps; /* see table_need_id() */
@@ -18,13 +20,15 @@ struct series_naming {
     /* Optional, for a step that has an encoded id_selection.h. */
     enum err_code (*visit_ids)(void *context, const struct table *t, struct bytes ids,
                                struct err *e);
+    /* Optional, for a command whose filters search the ended series. */
+    enum err_code (*visit_filters)(void *context, const struct scan_request *r, struct err *e);
     void *context;
     struct err failure; /* the first error of 'visit', which is then not called again */
 };
 
 void named_series_of_step(struct series_naming *n, const struct catalog *catalog,
                           const struct step *step);
-/* 'parsed' is the command's write, or NULL. DELETE and SET_TAGS have filters, and name no key. */
+/* 'parsed' is the command's write, or NULL. */
 void named_series_of_command(struct series_naming *n, const struct catalog *catalog,
                              const struct command *command, struct parsed_write *parsed);
 

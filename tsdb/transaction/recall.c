@@ -6,10 +6,10 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/transaction/recall_step.h"
 #include "tsdb/transaction/replaced_rows.h"
-#include "tsdb/transaction/step_walk.h"
 #include "tsdb/view.h"
 
 enum { REPLACED_STEP_SIZE = 512 * LIMIT_KIB };
@@ -185,18 +185,26 @@ enum err_code recall_make(const struct tsdb_view *v, const struct command *comma
 {
     struct step_walk walk = step_walk_begin(v->version->catalog, NULL, v->index + 1);
     struct write_batch w = {0};
-    struct cursor c = cursor_of(command->body);
+    struct effect_reader r = effect_reader_of(command, &walk);
     enum err_code code = ERR_OK;
     walk.is_lenient = true;
-    while (code == ERR_OK && c.size > 0 && steps->size < size_max) {
-        struct step step = {.kind = STEP_WRITE};
-        if (command->kind == COMMAND_WRITE) {
-            step.body = cursor_take(&c, c.size);
-        } else if (step_walk_next(&walk, &c, &step, e) != ERR_OK) {
+    for (struct logged_effect x;
+         code == ERR_OK && steps->size < size_max && effect_reader_next(&r, &x);) {
+        switch (x.kind) {
+        case EFFECT_INSERT:
+            if (write_batch_read(&w, walk.catalog, x.body, e) == ERR_OK) {
+                code = recall_write(v, &w, size_max, steps, e);
+            }
             break;
-        }
-        if (step.kind == STEP_WRITE && write_batch_read(&w, walk.catalog, step.body, e) == ERR_OK) {
-            code = recall_write(v, &w, size_max, steps, e);
+        case EFFECT_UPDATE:
+        case EFFECT_REMOVE:
+        case EFFECT_DELETE_RANGE:
+        case EFFECT_RETAG:
+        case EFFECT_BUCKETS:
+        case EFFECT_REFRESH:
+        case EFFECT_RECALL:
+        case EFFECT_NONE:
+            break;
         }
     }
     write_batch_deinit(&w);
@@ -206,12 +214,10 @@ enum err_code recall_make(const struct tsdb_view *v, const struct command *comma
 
 struct bytes recall_strip(struct bytes transaction)
 {
-    struct cursor c = cursor_of(transaction);
+    struct effect_reader r = effect_reader_of_steps(transaction);
     struct bytes rest = transaction;
-    struct step step;
-    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK &&
-           step.kind == STEP_RECALL) {
-        rest = bytes_of(c.data, c.size);
+    for (struct logged_effect x; effect_reader_next(&r, &x) && x.kind == EFFECT_RECALL;) {
+        rest = bytes_of(r.rest.data, r.rest.size);
     }
     return rest;
 }

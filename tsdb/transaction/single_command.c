@@ -7,6 +7,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/transaction/request_builder.h"
 
 static enum err_code refuse(struct err *e)
@@ -39,10 +40,10 @@ struct joined {
 };
 
 static enum err_code add_step(struct joined *j, const struct catalog *catalog,
-                              const struct step *step, struct write_batch *w, struct err *e)
+                              const struct logged_effect *x, struct write_batch *w, struct err *e)
 {
     enum err_code code =
-        step->kind == STEP_WRITE ? write_batch_read(w, catalog, step->body, e) : refuse(e);
+        x->kind == EFFECT_INSERT ? write_batch_read(w, catalog, x->body, e) : refuse(e);
     if (code != ERR_OK) {
         return code;
     }
@@ -62,14 +63,13 @@ static enum err_code make_write(const struct catalog *catalog, struct bytes step
 {
     struct joined j = {0};
     struct write_batch w = {0};
-    struct cursor c = cursor_of(steps);
+    struct effect_reader r = effect_reader_of_steps(steps);
     enum err_code code = ERR_OK;
-    while (code == ERR_OK && c.size > 0) {
-        struct step step;
-        code = transaction_next_step(&c, &step, e);
-        if (code == ERR_OK) {
-            code = add_step(&j, catalog, &step, &w, e);
-        }
+    for (struct logged_effect x; code == ERR_OK && effect_reader_next(&r, &x);) {
+        code = add_step(&j, catalog, &x, &w, e);
+    }
+    if (r.has_failed) {
+        code = err_set(e, ERR_INVALID, "a step of the transaction is malformed");
     }
     if (code == ERR_OK) {
         CHECK(j.table != NULL);
@@ -104,13 +104,10 @@ enum err_code single_command_make(const struct catalog *catalog, struct bytes st
                                   enum command_kind *kind, struct buf *out, struct err *e)
 {
     CHECK(steps.size > 0);
-    struct cursor c = cursor_of(steps);
-    struct step first;
-    enum err_code code = transaction_next_step(&c, &first, e);
-    if (code != ERR_OK) {
-        return code;
-    }
-    *kind = first.kind == STEP_DELETE && c.size == 0 ? COMMAND_DELETE : COMMAND_WRITE;
+    struct effect_reader r = effect_reader_of_steps(steps);
+    struct logged_effect first = {0};
+    bool is_alone = effect_reader_next(&r, &first) && r.is_done;
+    *kind = is_alone && first.kind == EFFECT_DELETE_RANGE ? COMMAND_DELETE : COMMAND_WRITE;
     return *kind == COMMAND_DELETE ? make_delete(first.body, out, e)
                                    : make_write(catalog, steps, out, e);
 }

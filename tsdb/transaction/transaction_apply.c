@@ -5,21 +5,18 @@
 
 #include "base/check.h"
 #include "tsdb/apply/definitions.h"
-#include "tsdb/apply/future_rows.h"
-#include "tsdb/apply/loss_account.h"
+#include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/tag_change.h"
-#include "tsdb/changes/change_capture.h"
 #include "tsdb/changes/change_log.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
-#include "tsdb/rollup/rollup_policy.h"
 #include "tsdb/state/loss_recovery.h"
 #include "tsdb/state/sections.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/transaction_size.h"
 #include "tsdb/transaction/transaction_survey.h"
-#include "tsdb/vacuum/vacuum.h"
 
 enum { MANIFEST_TOMBSTONE_SIZE = 8 }; /* approximate bytes of a tombstone in the manifest */
 
@@ -82,7 +79,7 @@ struct progress {
     struct tsdb *db;
     uint64_t index;
     struct transaction_survey *survey;
-    struct write_losses *losses;
+    struct effect_context context;
     uint64_t step;    /* number of the current step, from 1 */
     bool has_removed; /* an earlier step has deleted or replaced rows */
     /* A step has frozen buckets of a materialized view, so the next delete is meant to leave them
@@ -104,22 +101,6 @@ static void store_undeleted(struct progress *p, const struct write_batch *w, int
         }
         from = end;
     }
-}
-
-/* Stores the rows of a write, and returns the cutoff time before which rows were dropped. Only a
- * plain insert drops rows, because a write that follows a removal may be restoring existing
- * rows. */
-static int64_t store_rows(struct progress *p, struct write_batch *w)
-{
-    int64_t cutoff = INT64_MIN;
-    row_insert_make_series(p->db, w, p->index);
-    if (p->has_removed) {
-        rollup_note_rows(p->db, w, p->index);
-    } else {
-        cutoff = rollup_admit_insert(p->db, w, p->index);
-    }
-    store_undeleted(p, w, cutoff);
-    return cutoff;
 }
 
 /* Advances the table's row id counter past the ids in the write, so that they are never reused. The
@@ -155,17 +136,16 @@ static void apply_write(struct progress *p, const struct step *step)
             write_batch_read(w, p->db->versions.current->catalog, step->body, NULL);
         CHECK(code == ERR_OK);
     }
-    int64_t cutoff = store_rows(p, w);
-    count_values(p, w);
-    if (!p->walk.basis.copies) {
-        int64_t floor =
-            write_losses_count(p->losses, w, rollup_expiry_time_us(p->db, w->table), cutoff);
-        loss_account_examine(p->db, w, floor, p->losses);
-        future_rows_count(p->db, w, p->losses);
-        rollup_count_frozen(p->db, w, cutoff, p->losses);
-        rollup_count_followed_rows(p->db, w, cutoff, p->losses);
-        change_capture_insert(p->db, w, cutoff);
+    struct effect x = effect_of_insert(w);
+    x.is_copy = p->walk.basis.copies;
+    row_insert_make_series(p->db, w, p->index);
+    /* A write that follows a removal drops no rows, because it may be restoring existing ones. */
+    if (!p->has_removed) {
+        rollup_admit_insert(p->db->versions.current, &x);
     }
+    store_undeleted(p, w, x.cutoff);
+    count_values(p, w);
+    observers_announce(&p->context, &x);
 }
 
 /* Returns the id of a series, or 0 if it needs no tombstone. A series that this log entry has
@@ -177,16 +157,16 @@ static uint64_t find_id(void *progress, const struct table *t, uint64_t hash, st
     return s != NULL && s->index_created < p->index ? s->id : 0;
 }
 
-static void add_tombstones(struct progress *p, struct version *next,
+/* Adds the row tombstones to 'next', and makes it the current version. Takes 'next'. */
+static void put_tombstones(struct progress *p, struct version next,
                            struct row_tombstones_draft *draft)
 {
     db_grow_manifest(p->db, draft->count * MANIFEST_TOMBSTONE_SIZE);
-    tombstones_set_rows(&next->tombstones,
-                        row_tombstones_with(tombstones_of_rows(next->tombstones), draft, p->index));
+    tombstones_set_rows(&next.tombstones,
+                        row_tombstones_with(tombstones_of_rows(next.tombstones), draft, p->index));
+    versions_put(&p->db->versions, next);
 }
 
-/* Applies a recall step, which brings stored rows back into memory. No row changes, so neither the
- * change stream nor materialized views are notified. */
 static void apply_recall(struct progress *p, const struct step *step)
 {
     CHECK(step->kind == STEP_RECALL);
@@ -194,24 +174,12 @@ static void apply_recall(struct progress *p, const struct step *step)
     struct row_tombstones_draft draft = {0};
     recall_step_draft(recall, &draft);
     if (draft.count > 0) {
-        struct version next = versions_copy(&p->db->versions);
-        add_tombstones(p, &next, &draft);
-        versions_put(&p->db->versions, next);
+        put_tombstones(p, versions_copy(&p->db->versions), &draft);
         store_undeleted(p, &recall->batch, INT64_MIN);
+        observers_announce(&p->context, &(struct effect){.kind = EFFECT_RECALL,
+                                                         .table = recall->batch.table,
+                                                         .new = &recall->batch});
     }
-}
-
-/* Adds the tombstones and the undo list entry to 'next', and makes it the current version. Takes
- * ownership of 'next'. */
-static void put_deletion(struct progress *p, struct version next,
-                         struct row_tombstones_draft *draft, struct undo_entry change)
-{
-    add_tombstones(p, &next, draft);
-    change.transaction_id = p->survey->stamp.id != 0 ? p->survey->stamp.id : p->index;
-    change.index = p->index;
-    p->has_removed = true;
-    vacuum_note_change(&next, &change);
-    versions_put(&p->db->versions, next);
 }
 
 static void apply_rows(struct progress *p, const struct step *step)
@@ -229,91 +197,76 @@ static void apply_rows(struct progress *p, const struct step *step)
     if (tombstones && !(change->updates && db_is_weakened(p->db, TSDB_WEAKEN_TIME_TOMBSTONES))) {
         row_step_draft(change, find_id, p, &draft);
     }
-    put_deletion(p, versions_copy(&p->db->versions), &draft,
-                 (struct undo_entry){.table_id = change->old.table->id,
-                                     .row_count = change->old.row_count,
-                                     .size = change->old_size});
+    put_tombstones(p, versions_copy(&p->db->versions), &draft);
+    p->has_removed = true;
     if (change->updates) {
-        (void)store_rows(p, &change->new);
+        row_insert_make_series(p->db, &change->new, p->index);
+        store_undeleted(p, &change->new, INT64_MIN);
         count_values(p, &change->new); /* the log entry that inserted the row may be lost */
-        write_losses_count_expired(p->losses, &change->new,
-                                   rollup_expiry_time_us(p->db, change->new.table));
-        rollup_count_frozen(p->db, &change->new, INT64_MIN, p->losses);
-    } else {
-        rollup_note_rows(p->db, &change->old, p->index);
     }
-    if (!change->updates && change->old.table->id != p->kept_table_id) {
-        rollup_count_frozen_removal(p->db, &change->old, p->losses);
-    }
-    rollup_count_followed_rows(p->db, &change->old, INT64_MIN, p->losses);
-    change_capture_rows(p->db, &change->old, change->updates ? &change->new : NULL);
+    const struct effect x = {.kind = change->updates ? EFFECT_UPDATE : EFFECT_REMOVE,
+                             .table = change->old.table,
+                             .old = &change->old,
+                             .new = change->updates ? &change->new : NULL,
+                             .cutoff = INT64_MIN,
+                             .old_count = change->old.row_count,
+                             .old_size = change->old_size,
+                             .keeps_buckets = change->old.table->id == p->kept_table_id};
+    observers_announce(&p->context, &x);
 }
 
-static void tombstone_buckets(struct progress *p, const struct series_step *change)
+/* Sets the series and the span of a delete. */
+static void select_series(struct progress *p, const struct series_step *change, struct effect *x)
 {
-    if (!rollup_is_source(p->db->versions.current, change->table->id)) {
+    const struct id_selection *ids = &change->ids;
+    if (change->all_series) {
+        x->series = (struct series_selection){.form = SERIES_OF_TABLE,
+                                              .count = series_set_total(change->table->series)};
+        x->span = (struct series_run){0, UINT64_MAX};
         return;
     }
-    struct rollup_mark tombstone = rollup_mark_of_all(p->db, p->index, change->first, change->last);
-    if (change->ids.run_count > 0) {
-        tombstone.series_first = change->ids.runs[0].first;
-        tombstone.series_last = change->ids.runs[change->ids.run_count - 1].last;
-    } else if (!change->all_series) {
-        tombstone.series_first = UINT64_MAX;
-        tombstone.series_last = 0;
+    if (ids->run_count > 0) {
+        x->series = (struct series_selection){
+            .form = SERIES_BY_IDS, .count = ids->series_count, .ids = ids};
+        x->span = (struct series_run){ids->runs[0].first, ids->runs[ids->run_count - 1].last};
+        return;
     }
-    for (size_t i = 0; !change->all_series && i < change->key_count; i++) {
+    x->series = (struct series_selection){.form = SERIES_BY_KEYS,
+                                          .count = change->key_count,
+                                          .keys = change->keys,
+                                          .lasts = change->lasts};
+    x->span = (struct series_run){UINT64_MAX, 0};
+    bool has_buckets = rollup_is_source(p->db->versions.current, change->table->id);
+    for (size_t i = 0; has_buckets && i < change->key_count; i++) {
         uint64_t id = find_id(p, change->table, series_key_hash(change->keys[i]), change->keys[i]);
-        if (id != 0 && id < tombstone.series_first) {
-            tombstone.series_first = id;
-        }
-        tombstone.series_last = id > tombstone.series_last ? id : tombstone.series_last;
-        tombstone.last = change->lasts[i] > tombstone.last ? change->lasts[i] : tombstone.last;
+        x->span.first = id != 0 && id < x->span.first ? id : x->span.first;
+        x->span.last = id > x->span.last ? id : x->span.last;
     }
-    rollup_note_delete(p->db, change->table->id, tombstone);
-    struct time_range times = {tombstone.first, tombstone.last};
-    if (!p->has_frozen && change->table->id != p->kept_table_id) {
-        rollup_count_frozen_delete(p->db, change->table->id, times, p->losses);
-    }
-    rollup_count_followed_range(p->db, change->table->id, times, p->losses);
-    p->has_frozen = false;
 }
 
 static void apply_delete(struct progress *p, const struct series_step *change)
 {
     struct version next = versions_copy(&p->db->versions);
     struct row_tombstones_draft draft = {0};
-    struct undo_entry entry = {.table_id = change->table->id,
-                               .row_count = change->row_count,
-                               .size = change->row_count * change->table->row_size};
     if (change->all_series || change->ids.run_count > 0) {
         db_grow_manifest(p->db, change->ids.run_count * sizeof *change->ids.runs);
         struct tombstones *before = next.tombstones;
         next.tombstones = series_step_hide_all(change, before, p->index);
         tombstones_unref(before);
     }
-    if (change->row_count == 0) {
-        entry.series_count = change->all_series ? series_set_total(change->table->series)
-                                                : change->key_count + change->ids.series_count;
-        entry.first = change->first;
-        entry.last = change->last;
-    }
     series_step_draft(change, find_id, p, &draft);
-    put_deletion(p, next, &draft, entry);
-    tombstone_buckets(p, change);
-}
-
-static void capture_delete(struct tsdb *db, const struct series_step *s)
-{
-    if (s->first > s->last) {
-        return;
-    }
-    if (s->all_series) {
-        change_capture_delete_all(db, s->table, s->first, s->last);
-    } else if (s->ids.run_count > 0) {
-        change_capture_delete_ids(db, s->table, &s->ids, s->first, s->last);
-    } else {
-        change_capture_delete_keys(db, s->table, s->keys, s->key_count, s->first, s->lasts);
+    put_tombstones(p, next, &draft);
+    p->has_removed = true;
+    struct effect x = {.kind = EFFECT_DELETE_RANGE,
+                       .table = change->table,
+                       .times = {change->first, change->last},
+                       .old_count = change->row_count,
+                       .old_size = change->row_count * change->table->row_size,
+                       .keeps_buckets = p->has_frozen || change->table->id == p->kept_table_id};
+    select_series(p, change, &x);
+    observers_announce(&p->context, &x);
+    if (rollup_is_source(p->db->versions.current, change->table->id)) {
+        p->has_frozen = false;
     }
 }
 
@@ -325,14 +278,13 @@ static void apply_series(struct progress *p, const struct step *step)
         series_step_init(&change, db->versions.current->catalog, step, p->survey->after_gaps, NULL);
     CHECK(code == ERR_OK);
     if (step->kind == STEP_DELETE) {
-        capture_delete(db, &change);
         apply_delete(p, &change);
     } else if (change.ids.run_count > 0) {
-        tag_change_apply_ids(db, change.table, &change.ids, p->index);
+        tag_change_apply_ids(&p->context, change.table, &change.ids);
         catalog_unref(p->walk.catalog);
         p->walk.catalog = catalog_ref(db->versions.current->catalog);
     } else {
-        tag_change_apply_to(db, &change.values, change.keys, change.key_count, p->index);
+        tag_change_apply_to(&p->context, &change.values, change.keys, change.key_count);
     }
     series_step_deinit(&change);
 }
@@ -347,14 +299,10 @@ static void apply_reservations(struct progress *p, const struct step *step)
 
 static void apply_buckets(struct progress *p, struct bytes body)
 {
-    struct rollup_change change;
-    enum err_code code = rollup_change_read(body, &change, NULL);
-    CHECK(code == ERR_OK);
-    rollup_count_change(p->db, &change, p->losses);
-    p->has_frozen = rollup_apply_change(p->db, body, p->index) == ROLLUP_FREEZE;
-    const struct table *view = catalog_table_of_id(p->walk.catalog, change.view_id);
-    if (change.action == ROLLUP_KEEP && view != NULL) {
-        p->kept_table_id = view->declared.rollup.source_id;
+    const struct effect x = rollup_apply_change(&p->context, body);
+    p->has_frozen = x.action == ROLLUP_FREEZE;
+    if (x.action == ROLLUP_KEEP) {
+        p->kept_table_id = x.table->declared.rollup.source_id;
     }
 }
 
@@ -438,7 +386,11 @@ enum err_code transaction_apply(struct tsdb *db, struct bytes body, struct parse
         code = err_set(e, s.cold.code, "%s", s.cold.text);
     }
     if (code == ERR_OK) {
-        struct progress p = {.db = db, .index = index, .survey = &s, .losses = &result->losses};
+        struct progress p = {
+            .db = db,
+            .index = index,
+            .survey = &s,
+            .context = {db, index, s.stamp.id != 0 ? s.stamp.id : index, &result->losses}};
         apply_all(&p, body);
         result->rows = s.rows;
     }

@@ -5,11 +5,11 @@
 
 #include "base/hash.h"
 #include "base/mem.h"
-#include "proto/row_change.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/store/memtable.h"
 #include "tsdb/store/row_journal.h"
 
@@ -117,13 +117,13 @@ static void add_write(struct estimate *x, struct bytes request)
 
 /* Estimates an update step. Its rows are compressed, so their series are unknown, but none of those
  * series is new. */
-static void add_update(struct estimate *x, const struct row_change *change)
+static void add_update(struct estimate *x, const struct logged_effect *change)
 {
-    struct table *t = NULL;
-    if (catalog_find(x->catalog, change->database, change->table, &t, NULL) != ERR_OK) {
+    const struct table *t = logged_effect_table(change, x->catalog);
+    if (t == NULL) {
         return;
     }
-    size_t rows = change->row_count < UINT32_MAX ? change->row_count : UINT32_MAX;
+    size_t rows = change->old_count < UINT32_MAX ? change->old_count : UINT32_MAX;
     size_t stored = series_set_total(t->series);
     if (t->id != x->updated_table_id) {
         x->updated_table_id = t->id;
@@ -140,20 +140,27 @@ struct transaction_size transaction_size_of(const struct catalog *catalog, struc
     size_t seen_size = (steps.size / 8) + 1;
     struct estimate x = {
         .catalog = catalog, .seen = mem_zalloc(seen_size), .seen_count = 8 * seen_size};
-    struct cursor c = cursor_of(steps);
-    struct step step;
-    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        struct row_change change;
-        bool has_rows = step_traits(step.kind)->form == STEP_FORM_ROWS &&
-                        row_change_read(&step, &change, NULL) == ERR_OK;
-        x.size.plain += has_rows ? row_change_plain_size(&change) : step.body.size;
-        if (step.kind == STEP_WRITE) {
-            add_write(&x, step.body);
-        } else if (has_rows && step.kind == STEP_UPDATE_ROWS) {
-            add_update(&x, &change);
-        } else if (step.kind == STEP_RECALL) {
+    struct effect_reader r = effect_reader_of_steps(steps);
+    for (struct logged_effect effect; effect_reader_next(&r, &effect);) {
+        x.size.plain += effect.plain_size;
+        switch (effect.kind) {
+        case EFFECT_INSERT:
+            add_write(&x, effect.body);
+            break;
+        case EFFECT_UPDATE:
+            add_update(&x, &effect);
+            break;
+        case EFFECT_RECALL:
             /* Worst case: a null takes one byte in the step and eight in memory. */
-            x.size.rows += sizeof(uint64_t) * step.body.size;
+            x.size.rows += sizeof(uint64_t) * effect.body.size;
+            break;
+        case EFFECT_REMOVE:
+        case EFFECT_DELETE_RANGE:
+        case EFFECT_RETAG:
+        case EFFECT_BUCKETS:
+        case EFFECT_REFRESH:
+        case EFFECT_NONE:
+            break;
         }
     }
     mem_free(x.seen);

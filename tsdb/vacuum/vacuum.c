@@ -11,6 +11,7 @@
 #include "tsdb/apply/tag_change.h"
 #include "tsdb/checkpoint/compaction.h"
 #include "tsdb/checkpoint/compaction_plan.h"
+#include "tsdb/effect/effect.h"
 #include "tsdb/state/db.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/vacuum/vacuum_plan.h"
@@ -249,12 +250,45 @@ enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index, s
     return ERR_OK;
 }
 
-void vacuum_note_change(struct version *next, const struct undo_entry *change)
+static void add_undo(const struct effect_context *c, const struct effect *x)
 {
-    struct undo_list *before = next->undo;
-    next->undo = undo_list_with(
-        before, change, (size_t)settings_value(next->settings, SETTING_KEY_XACT_UNDO_LIST_SIZE));
+    struct undo_entry entry = {.transaction_id = c->transaction_id,
+                               .index = c->index,
+                               .table_id = x->table->id,
+                               .row_count = x->old_count,
+                               .size = x->old_size};
+    if (x->kind == EFFECT_DELETE_RANGE && x->old_count == 0) {
+        entry.series_count = x->series.count;
+        entry.first = x->times.first;
+        entry.last = x->times.last;
+    }
+    struct version next = versions_copy(&c->db->versions);
+    struct undo_list *before = next.undo;
+    next.undo = undo_list_with(
+        before, &entry, (size_t)settings_value(next.settings, SETTING_KEY_XACT_UNDO_LIST_SIZE));
     undo_list_unref(before);
+    versions_put(&c->db->versions, next);
+}
+
+void vacuum_observe(const struct effect_context *c, const struct effect *x)
+{
+    switch (x->kind) {
+    case EFFECT_UPDATE:
+    case EFFECT_REMOVE:
+    case EFFECT_DELETE_RANGE:
+        if (tsdb_cluster_version(c->db) >= CLUSTER_VERSION_2 &&
+            !series_selection_is_unmatched(&x->series)) {
+            add_undo(c, x);
+        }
+        break;
+    case EFFECT_INSERT:
+    case EFFECT_RETAG:
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
+    }
 }
 
 /* --- checkpoints --- */

@@ -20,6 +20,9 @@
 #include "tsdb/vacuum/undo_list.h"
 #include "tsdb/vacuum/vacuum_state.h"
 
+struct effect;
+struct effect_context;
+
 /* A log.v1.Vacuum without its tables. */
 struct vacuum_order {
     bool vacuums;
@@ -42,8 +45,8 @@ bool vacuum_next_table(struct cursor *body, uint64_t *table_id, uint64_t *live_r
  * the apply lane. */
 MUST_CHECK enum err_code vacuum_apply(struct tsdb *db, struct bytes body, uint64_t index,
                                       struct err *e);
-/* Apply lane. Adds a change to the undo list of a version that is not yet current. */
-void vacuum_note_change(struct version *next, const struct undo_entry *change);
+/* An observer (tsdb/apply/observers.h), which adds deleted and replaced rows to the undo list. */
+void vacuum_observe(const struct effect_context *c, const struct effect *x);
 /* Drops the tombstones and undo entries whose rows are gone, and advances the vacuum run. 'next' is
  * the version that a CHECKPOINT entry is about to freeze. Runs on the apply lane. */
 void vacuum_at_checkpoint(const struct tsdb *db, struct version *next,
