@@ -11,6 +11,7 @@
 #include "tsdb/effect/effect.h"
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/rollup/delete_rule.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
 
@@ -114,9 +115,11 @@ static struct tombstones *set_with_tombstones(struct tsdb *db, const struct effe
     return with;
 }
 
-static bool is_purge(const struct scan_request *r)
+static bool freezes_history(const struct scan_request *r)
 {
-    return r->filter_count == 0 && r->from == INT64_MIN && r->until < INT64_MAX && !r->empty;
+    struct delete_shape shape = delete_shape_of(DELETE_BY_COMMAND, r->filter_count > 0,
+                                                (struct time_range){r->from, r->until});
+    return !r->empty && delete_rule_fate(shape, HOLDER_HISTORY) == FATE_FREEZE;
 }
 
 /* A purge keeps history, and cannot wait for a refresh as SQL does. */
@@ -124,7 +127,7 @@ static enum err_code check_history(const struct version *v, const struct scan_re
                                    struct err *e)
 {
     const struct table *levels[ROLLUP_LEVELS_MAX];
-    if (!is_purge(r) || history_levels_of(v->catalog, r->table, levels) == 0) {
+    if (!freezes_history(r) || history_levels_of(v->catalog, r->table, levels) == 0) {
         return ERR_OK;
     }
     const struct rollup_state *s = rollups_find(v->rollups, levels[0]->id);

@@ -5,7 +5,7 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/core/id_list.h"
-#include "tsdb/rollup/history_times.h"
+#include "tsdb/rollup/delete_rule.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_store.h"
@@ -95,7 +95,9 @@ static void follow_delete(const struct effect_context *c, const struct effect *x
         return;
     }
     bool has_tags = !series_selection_is_whole(&x->series);
-    bool removes = x->times.first == INT64_MIN ? x->times.last == INT64_MAX : has_tags;
+    enum bucket_fate fate =
+        delete_rule_fate(delete_shape_of(DELETE_BY_COMMAND, has_tags, x->times), HOLDER_HISTORY);
+    bool removes = fate == FATE_REMOVE;
     struct id_list series = {0};
     if (removes && has_tags) {
         effect_list_series(db, x, &series);
@@ -104,7 +106,7 @@ static void follow_delete(const struct effect_context *c, const struct effect *x
         remove_frozen(db, levels[i], has_tags ? &series : NULL, x->times, c->index);
     }
     const struct version *v = db->versions.current;
-    if (!has_tags && x->times.first == INT64_MIN && x->times.last < INT64_MAX) {
+    if (fate == FATE_FREEZE) {
         struct version next = versions_copy(&db->versions);
         rollups_freeze_stored(&next.rollups, levels[0]->id, x->times.last);
         versions_put(&db->versions, next);

@@ -83,30 +83,6 @@ static bool is_range(const struct sql_changed_table *t, const struct sql_node *n
     return names == 1;
 }
 
-static void classify(const struct sql_changed_table *t, struct sql_node *node,
-                     struct sql_conditions *out)
-{
-    if (node->kind == SQL_NODE_AND) {
-        for (uint32_t i = 0; i < node->args.count && !out->has_others; i++) {
-            classify(t, node->args.items[i], out);
-        }
-    } else if (reads_only(t, node, THE_TAGS)) {
-        out->reads_tags = true;
-    } else {
-        out->has_others = !reads_only(t, node, THE_TIME) || !is_range(t, node);
-    }
-}
-
-struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
-                                           struct sql_node *where)
-{
-    struct sql_conditions out = {0};
-    if (where != NULL) {
-        classify(t, where, &out);
-    }
-    return out;
-}
-
 /* --- conditions by what they select --- */
 
 static struct sql_node *make_bound(struct sql_arena *a, const char *comparison,
@@ -124,6 +100,7 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
     bool is_between = node->kind == SQL_NODE_BETWEEN;
     bool has_range = is_range(t, node);
     bool is_left = has_range && ((struct sql_node *)node->args.items[0])->kind == SQL_NODE_NAME;
+    out->is_range &= has_range;
     if (!has_range || (is_between && (node->is_symmetric || !is_left))) {
         out->has_odd_times = true;
         sql_list_add(a, &out->ends, node);
@@ -159,6 +136,7 @@ static void sort_condition(const struct sql_changed_table *t, struct sql_node *n
         out->is_prefix &= sort_time_condition(t, node, out);
     } else {
         out->has_others = true;
+        out->is_range = false;
     }
 }
 
@@ -166,7 +144,7 @@ struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t
                                                struct sql_node *where)
 {
     struct sql_condition_parts out = {
-        .has_others = t->others != NULL, .is_of_time = true, .is_prefix = true};
+        .has_others = t->others != NULL, .is_range = true, .is_of_time = true, .is_prefix = true};
     if (where != NULL) {
         sort_condition(t, where, &out);
     }

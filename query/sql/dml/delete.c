@@ -11,6 +11,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/bucket_purge.h"
+#include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/joined_series.h"
 #include "sql/dml/row_editor.h"
 #include "sql/dml/target_rows.h"
@@ -47,7 +48,7 @@ struct delete_plan {
         *joined; /* like 'by_series', with USING (joined_series.h); may be NULL */
     /* NULL unless a materialized view keeps the buckets of the deleted rows. */
     const struct sql_purge *purge;
-    const struct sql_bucket_remains *remains; /* NULL: the table has no materialized views */
+    const struct sql_frozen_selection *frozen; /* NULL: the table has no materialized views */
     /* Used instead of the fields above if the target is a materialized view. */
     const struct sql_bucket_delete *buckets;
     size_t parameter_count; /* number of the statement's own parameters */
@@ -113,16 +114,15 @@ static void bind_buckets(struct sql_binding *b, const struct table *view)
 }
 
 static void bind_for_views(const struct sql_changed_table *t, struct sql_node *where,
-                           struct delete_plan *plan)
+                           const struct sql_condition_parts *parts, struct delete_plan *plan)
 {
     const struct catalog *catalog = t->binding->arena->context->catalog;
     if (sql_next_view_of(catalog, t->table, &(size_t){0}) == NULL) {
         return;
     }
-    struct sql_condition_parts parts = sql_sort_conditions(t, where);
-    plan->remains = sql_bind_bucket_remains(t, &parts);
-    if (parts.is_of_time && sql_has_start_offset(catalog, t->table)) {
-        plan->purge = sql_bind_purge(t, &parts, bind_range(t, where, true));
+    plan->frozen = sql_frozen_selection_bind(t, parts);
+    if (parts->is_of_time && sql_has_start_offset(catalog, t->table)) {
+        plan->purge = sql_bind_purge(t, parts, bind_range(t, where, true));
     }
 }
 
@@ -143,7 +143,7 @@ static struct sql_node *bind_clock(const struct sql_changed_table *t, struct sql
 }
 
 static void bind_ranges(const struct sql_changed_table *t, struct sql_node *where,
-                        struct delete_plan *plan)
+                        const struct sql_condition_parts *parts, struct delete_plan *plan)
 {
     if (t->others != NULL) {
         struct sql_select *select =
@@ -151,10 +151,9 @@ static void bind_ranges(const struct sql_changed_table *t, struct sql_node *wher
         plan->joined = select != NULL ? sql_binding_query(t->binding, select, NULL, 0) : NULL;
         return;
     }
-    struct sql_conditions conditions = sql_split_conditions(t, where);
-    if (!conditions.has_others) {
+    if (parts->is_range) {
         plan->by_series = bind_range(t, where, false);
-        plan->in_total = conditions.reads_tags ? NULL : bind_range(t, where, true);
+        plan->in_total = parts->of_tags.count > 0 ? NULL : bind_range(t, where, true);
     }
 }
 
@@ -184,9 +183,10 @@ static void bind_delete(struct sql_binding *b)
     }
     plan->parameter_count = b->parameter_count;
     struct sql_node *where = bind_clock(&t, d->where, plan);
-    bind_for_views(&t, where, plan);
+    const struct sql_condition_parts parts = sql_sort_conditions(&t, where);
+    bind_for_views(&t, where, &parts, plan);
     if (d->returning.count == 0) {
-        bind_ranges(&t, where, plan);
+        bind_ranges(&t, where, &parts, plan);
     }
     b->parameter_count = plan->parameter_count;
 }
@@ -311,8 +311,8 @@ static void run_delete(struct sql_execution *x)
     x->transaction->now.is_wide |=
         !table_is_temporary(plan->table) &&
         (d->where == NULL ? x->row_count > 0 : plan->by_series != NULL && x->row_count > 1);
-    if (plan->remains != NULL) {
-        sql_report_bucket_remains(x, plan->remains, is_purge);
+    if (plan->frozen != NULL) {
+        sql_settle_deleted_buckets(x, plan->frozen, is_purge);
     }
     x->parameters = parameters;
 }

@@ -18,7 +18,7 @@ static bool split_conditions(const struct sql_changed_table *t, struct sql_node 
     if (node->kind != SQL_NODE_AND) {
         bool is_of_tags = sql_depends_only_on_tags(t, node);
         sql_list_add(t->binding->arena, is_of_tags ? &out->of_tags : &out->of_time, node);
-        return is_of_tags || !sql_split_conditions(t, node).has_others;
+        return is_of_tags || sql_sort_conditions(t, node).is_range;
     }
     bool fits = true;
     for (uint32_t i = 0; i < node->args.count && fits; i++) {

@@ -59,13 +59,6 @@ struct sql_changed_table {
     bool has_returning;
 };
 
-/* What the conditions of a WHERE clause read, split at AND. */
-struct sql_conditions {
-    bool reads_tags; /* some condition reads only tags, or no column */
-    /* Some condition is neither a tag condition nor a comparison of the time with a value. */
-    bool has_others;
-};
-
 /* The conditions of a WHERE clause, split at AND and grouped by what they select. */
 struct sql_condition_parts {
     struct sql_list of_tags; /* conditions that read only tags, or no column */
@@ -75,16 +68,15 @@ struct sql_condition_parts {
     bool has_others;     /* some conditions fit none of the lists */
     bool selects_series; /* a condition of 'of_tags' reads a tag */
     bool has_odd_times;  /* a condition of 'ends' is no upper bound */
+    bool is_range;       /* the conditions select some series in one range of times */
     bool is_of_time;     /* all conditions read only the time, and 'ends' is not empty */
     /* is_of_time holds, and the conditions' form shows that they select all rows before some
      * time. */
     bool is_prefix;
 };
 
-/* For the next three functions, the statement must already have been bound once, so that all
+/* For the next two functions, the statement must already have been bound once, so that all
  * parameters have types. */
-struct sql_conditions sql_split_conditions(const struct sql_changed_table *t,
-                                           struct sql_node *where);
 struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
                                                struct sql_node *where);
 /* Whether 'value' reads only tags of the target table. It may also read the tables of FROM or

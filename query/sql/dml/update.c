@@ -148,7 +148,7 @@ static uint64_t wide_rows_min(const struct sql_changed_table *t, const struct up
         return 1;
     }
     bool is_range = u->others == NULL && !table_has_row_ids(t->table) &&
-                    !sql_split_conditions(t, u->where).has_others;
+                    sql_sort_conditions(t, u->where).is_range;
     return is_range ? 2 : 0;
 }
 

@@ -12,6 +12,7 @@
 #include "sql/rollups/rollups.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/rollup/delete_rule.h"
 
 #define NO_CREATION "Rows do not record when they were stored. Give an age of their time column."
 
@@ -254,6 +255,8 @@ static void drop_times(struct sql_execution *x, const struct table *t,
                        const struct table_call *call)
 {
     int64_t last = call->last;
+    struct delete_shape shape =
+        delete_shape_of(DELETE_BY_DROP_CHUNKS, false, (struct time_range){call->first, last});
     if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL && !table_has_history(t) &&
         !table_is_history(t)) {
         if (delete_times(x, t, call->first, last)) {
@@ -263,7 +266,7 @@ static void drop_times(struct sql_execution *x, const struct table *t,
                            : "exactly the rows of that time. It lists no chunks, because a table "
                              "has none");
         }
-    } else if (call->first > INT64_MIN) {
+    } else if (delete_rule_fate(shape, HOLDER_VIEW) != FATE_FREEZE) {
         sql_fail(x->context, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
                  "drop_chunks() cannot take newer_than, because the materialized views of \"%s\" "
                  "can freeze only their oldest buckets",

@@ -120,7 +120,7 @@ static void run_truncate(struct sql_execution *x)
     }
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         const struct table *t = tables.items[i];
-        sql_report_truncated_buckets(x, t);
+        sql_settle_truncated_buckets(x, t);
         if (t->declared.needs_sql && !table_is_temporary(t)) {
             truncate_declared(x, t, tables);
         } else {

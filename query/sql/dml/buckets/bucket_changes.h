@@ -77,18 +77,22 @@ int64_t sql_keepable_end(struct sql_execution *x, const struct table *t, const s
 void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
                           int64_t last);
 
-/* --- bucket_remains.c --- */
+/* --- bucket_fates.c --- */
 
-struct sql_bucket_remains;
+struct sql_frozen_selection;
 
-/* Prepares the warnings about frozen buckets, for a DELETE on a table with materialized views. */
-const struct sql_bucket_remains *sql_bind_bucket_remains(const struct sql_changed_table *t,
-                                                         const struct sql_condition_parts *parts);
-/* After the DELETE has run: warns if its conditions cover frozen buckets, which remain, and names
- * the buckets that it leaves incomplete. */
-void sql_report_bucket_remains(struct sql_execution *x, const struct sql_bucket_remains *r,
-                               bool is_purge);
-/* Warns of the partly frozen buckets that a TRUNCATE of the table leaves incomplete. */
+/* After a DELETE has run: removes history as tsdb/rollup/delete_rule.h says, and warns if it selects
+ * frozen buckets that remain. */
+void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                bool is_purge);
+/* The same before a TRUNCATE. */
+void sql_settle_truncated_buckets(struct sql_execution *x, const struct table *t);
+
+/* --- bucket_cuts.c --- */
+
+/* These warn of the partly frozen buckets that a DELETE or a TRUNCATE leaves incomplete. */
+void sql_report_cut_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
+                            bool is_purge);
 void sql_report_truncated_buckets(struct sql_execution *x, const struct table *t);
 
 /* --- bucket_selection.c --- */

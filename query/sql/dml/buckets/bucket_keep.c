@@ -12,6 +12,7 @@
 #include "sql/functions/sql_cast.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/rollup/delete_rule.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
@@ -28,11 +29,17 @@ const struct table *sql_next_view_of(const struct catalog *catalog, const struct
     return NULL;
 }
 
+static bool outlives_purge(const struct table *view)
+{
+    const struct delete_shape purge = {.has_end = true, .is_purge = true};
+    return delete_rule_fate(purge, bucket_holder_of(view)) == FATE_FREEZE;
+}
+
 bool sql_has_start_offset(const struct catalog *catalog, const struct table *t)
 {
     const struct table *view = NULL;
     for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
-        if (view->declared.rollup.start_offset.is_set) {
+        if (outlives_purge(view)) {
             return true;
         }
     }
@@ -96,9 +103,9 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
          sql_continue(c) && (view = sql_next_view_of(c->catalog, t, &place)) != NULL;) {
         /* A view created in this transaction has stored no buckets to keep. It reflects the DELETE,
          * and the commit warns of that. */
-        bool keeps = is_finest_level(view)
-                         ? rollups_find(x->view->version->rollups, view->id) != NULL
-                         : view->declared.rollup.start_offset.is_set;
+        bool is_stored =
+            is_finest_level(view) && rollups_find(x->view->version->rollups, view->id) != NULL;
+        bool keeps = outlives_purge(view) && (is_stored || !table_is_history(view));
         if (!keeps || sql_transaction_has_created(x->transaction, table_relation_id(view))) {
             continue;
         }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/test/keep_fixture.h"
 
-TEST(history_times, a_delete_by_tags_removes_whole_frozen_buckets)
+TEST(delete_rule, a_delete_by_tags_removes_whole_frozen_buckets)
 {
     struct fixture f = open_keeping();
     (void)refresh(&f);
@@ -13,7 +13,7 @@ TEST(history_times, a_delete_by_tags_removes_whole_frozen_buckets)
     fixture_close(&f);
 }
 
-TEST(history_times, a_purge_waits_for_the_history_and_keeps_it)
+TEST(delete_rule, a_purge_waits_for_the_history_and_keeps_it)
 {
     struct fixture f = open_keeping();
     EXPECT(delete_rows(&f, NULL, NULL, INT64_MIN, 1500) == ERR_FULL);

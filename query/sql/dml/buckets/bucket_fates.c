@@ -1,0 +1,99 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Carries out what tsdb/rollup/delete_rule.h decides for frozen buckets. A purge has frozen its
+ * buckets before (bucket_purge.h). */
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/frozen_selection.h"
+#include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/history.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/rollup/rollup_copy.h"
+
+/* Adds a step for each level, which removes its whole buckets within 'times'. Without 'keys' it
+ * concerns all series. */
+static void remove_history(struct sql_execution *x, const struct table *t, struct time_range times,
+                           struct bytes keys)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(x->context->catalog, t, levels);
+    for (size_t i = 0; i < count; i++) {
+        const struct time_range starts = history_starts_within(levels[i], times);
+        struct buf body = {0};
+        sql_put_bucket_change(&body, levels[i],
+                              (struct rollup_change){.action = ROLLUP_DELETE,
+                                                     .first = starts.first,
+                                                     .last = starts.last});
+        buf_put_bytes(&body, keys);
+        (void)sql_transaction_change_buckets(x->transaction, x->context, levels[i], &body);
+    }
+}
+
+static void put_keys(void *keys, const struct series *const *series, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        rollup_change_put_key(keys, series[i]->key);
+    }
+}
+
+/* Returns whether nothing remains of the history that the DELETE selects. */
+static bool delete_history(struct sql_execution *x, const struct sql_frozen_selection *r)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(sql_view_catalog(x->view), r->table, levels);
+    int64_t end = INT64_MIN;
+    for (size_t i = 0; i < count; i++) {
+        int64_t frozen = rollup_frozen_in(x->view, levels[i]);
+        end = frozen > end ? frozen : end;
+    }
+    if (end == INT64_MIN || !sql_frozen_holds_at(x, r, r->starts, end - 1)) {
+        return true;
+    }
+    struct time_range times = sql_frozen_times(x, r, end);
+    struct buf keys = {0};
+    if (r->shape.has_tags) {
+        sql_frozen_visit_series(x, r, put_keys, &keys);
+    }
+    if (r->shape.has_tags ? keys.size > 0 : sql_frozen_holds_at(x, r, r->of_tags, 0)) {
+        remove_history(x, r->table, times, buf_bytes(&keys));
+    }
+    buf_deinit(&keys);
+    return !history_is_cut(x->view->version, r->table, times);
+}
+
+void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                bool is_purge)
+{
+    /* With conditions on value columns, it is unknown whether expired rows would have matched. So
+     * warn only if some row was deleted. */
+    if (r->has_others && x->row_count == 0) {
+        return;
+    }
+    struct delete_shape shape = r->shape;
+    shape.is_purge = is_purge;
+    bool is_removed = r->removes_history && !sql_failed(x->context) && delete_history(x, r);
+    if (x->row_count > 0) {
+        sql_report_cut_buckets(x, r, is_purge);
+    }
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        enum bucket_fate fate = delete_rule_fate(shape, bucket_holder_of(view));
+        bool may_remain = fate == FATE_FOLLOW || (fate == FATE_REMOVE && !is_removed);
+        if (may_remain && sql_frozen_reaches(x, r, view)) {
+            write_losses_add(&x->transaction->losses,
+                             &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
+                                                        .count = 1, .table_id = view->id}});
+            return;
+        }
+    }
+}
+
+void sql_settle_truncated_buckets(struct sql_execution *x, const struct table *t)
+{
+    const struct time_range always = {INT64_MIN, INT64_MAX};
+    struct delete_shape shape = delete_shape_of(DELETE_BY_STATEMENT, false, always);
+    if (!sql_failed(x->context) && delete_rule_fate(shape, HOLDER_HISTORY) == FATE_REMOVE) {
+        remove_history(x, t, always, (struct bytes){0});
+    }
+    sql_report_truncated_buckets(x, t);
+}
