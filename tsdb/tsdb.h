@@ -121,7 +121,8 @@ uint64_t tsdb_manifest_size(const struct tsdb *db);
 struct tsdb_result {
     enum command_kind kind;
     enum err_code code; /* the command's status, identical on every node */
-    bool repeated;      /* this is the stored result of an earlier attempt */
+    enum err_cause cause;
+    bool repeated; /* this is the stored result of an earlier attempt */
     /* Refused only because the session is unknown; this attempt had no effect. */
     bool session_unknown;
     bool cold; /* the command needs rows of cold parts; the result is not stored for retries (O6) */

@@ -471,12 +471,12 @@ size_t line_batch_count_refused(struct line_reader *r, struct err *e)
 static void refuse_lines(struct line_batch *b, uint64_t number, size_t count, const struct err *e)
 {
     if (b->options.refused != NULL) {
-        b->options.refused(b->options.context, number, e->text);
+        b->options.refused(b->options.context, number, e);
     }
     /* The start of a malformed line may be any text, so the account names only tables that exist. */
     bool exists = b->table != NULL && b->table->draft.table != NULL;
     write_tally_add(&b->account.tally, exists ? b->table->draft.name : (struct bytes){0},
-                    loss_account_reason_of_refusal(e->text, b->fields.type_conflict), count,
+                    loss_account_reason_of_refusal(e->cause, b->fields.type_conflict), count,
                     b->fields.type_conflict ? b->fields.conflict_column : (struct bytes){0});
     b->counts.lines += count;
     b->counts.refused += count;
@@ -625,7 +625,7 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
         code = schema_check_name(b->tables.cluster_version, "time", source->time_name, &why);
     }
     if (code != ERR_OK) {
-        return err_set(e, code, "%s", why.text);
+        return err_set_caused(e, code, why.cause, "%s", why.text);
     }
     b->table = t;
     source->start(source->self, t->draft.table, start);

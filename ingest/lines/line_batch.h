@@ -86,7 +86,7 @@ struct line_options {
      * then. */
     const struct line_source *source;
     /* Called for each refused line. May be NULL. */
-    void (*refused)(void *context, uint64_t line, const char *reason);
+    void (*refused)(void *context, uint64_t line, const struct err *reason);
     void *context;
 };
 

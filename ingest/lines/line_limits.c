@@ -87,8 +87,8 @@ void line_limits_keep(struct line_limits *r)
 enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
 {
     if (r->taken.tables == r->left.tables) {
-        return err_set(e, ERR_FULL, "the limit on tables is reached (%zu)%s",
-                       catalog_limits(r->catalog).tables, catalog_limits_advice(r->catalog));
+        return catalog_limits_refuse(r->catalog, e, "the limit on tables is reached (%zu)",
+                                     catalog_limits(r->catalog).tables);
     }
     if (quota_meter_check(&r->quotas[QUOTA_TABLES], r->kept.tables + r->taken.tables + 1, e) !=
         ERR_OK) {
@@ -101,9 +101,9 @@ enum err_code line_limits_take_table(struct line_limits *r, struct err *e)
 enum err_code line_limits_take_column(struct line_limits *r, struct err *e)
 {
     if (r->taken.columns == r->left.columns) {
-        return err_set(e, ERR_FULL,
-                       "the limit on the columns and tags of all tables is reached (%zu)%s",
-                       catalog_limits(r->catalog).columns, catalog_limits_advice(r->catalog));
+        return catalog_limits_refuse(
+            r->catalog, e, "the limit on the columns and tags of all tables is reached (%zu)",
+            catalog_limits(r->catalog).columns);
     }
     size_t more = r->kept.columns + r->taken.columns + 1;
     if (quota_meter_check(&r->quotas[QUOTA_COLUMNS], more, e) != ERR_OK) {

@@ -29,7 +29,7 @@ void sql_record_refuse(struct sql_records *records, struct record_entry *entry,
     entry->is_refused = true;
     (void)snprintf(reason, sizeof reason, "%s%s%s", error->message,
                    error->detail[0] != 0 ? ": " : "", error->detail);
-    records->refuse(records->self, entry->record, reason,
+    records->refuse(records->self, entry->record, reason, error->inner_cause,
                     sqlstate_is(error->state, SQLSTATE_DATATYPE_MISMATCH),
                     bytes_str(entry->bad_column != NULL ? entry->bad_column : ""));
 }

@@ -196,5 +196,7 @@ enum err_code sql_records_store(struct sql_session *s, struct sql_records *recor
         return err_set(e, ERR_UNAVAILABLE, "the write has waited too long for a lock; retry. %s",
                        error.hint);
     }
-    return ok ? ERR_OK : err_set(e, sql_records_code_of(error.state), "%s", error.message);
+    return ok ? ERR_OK
+              : err_set_caused(e, sql_records_code_of(error.state), error.inner_cause, "%s",
+                               error.message);
 }

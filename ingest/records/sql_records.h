@@ -80,7 +80,7 @@ struct sql_records {
     /* Reports a rejected record, at most once and in any order. 'column' is empty unless a single
      * value is at fault. */
     void (*refuse)(void *self, const struct sql_record *record, const char *reason,
-                   bool is_type_conflict, struct bytes column);
+                   enum err_cause cause, bool is_type_conflict, struct bytes column);
     void *self;
     /* refuse() may set it when a series exceeds a limit. No record of the batch is stored then. */
     bool is_abandoned;

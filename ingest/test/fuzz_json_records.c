@@ -32,10 +32,11 @@ enum { RECORDS_MAX = 8 };
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void check_reason(void *self, const struct sql_record *record, const char *reason,
-                         bool is_type_conflict, struct bytes column)
+                         enum err_cause cause, bool is_type_conflict, struct bytes column)
 {
     (void)self;
     (void)record;
+    (void)cause;
     (void)is_type_conflict;
     (void)column;
     CHECK(reason[0] != '\0');

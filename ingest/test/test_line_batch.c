@@ -411,12 +411,12 @@ static uint64_t read_in_batches(struct lines *l, struct bytes text, size_t *batc
 
 enum { BAD_EVERY = 10007 };
 
-static void expect_bad_line(void *context, uint64_t line, const char *reason)
+static void expect_bad_line(void *context, uint64_t line, const struct err *reason)
 {
     uint64_t *count = context;
     *count = line / BAD_EVERY;
     EXPECT_UINT(line, *count * BAD_EVERY);
-    EXPECT_CONTAINS(reason, "a field's value is neither");
+    EXPECT_CONTAINS(reason->text, "a field's value is neither");
 }
 
 /* Each row of a request has a place for each column that one of them has: a megabyte of such

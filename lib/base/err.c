@@ -34,17 +34,34 @@ const char *err_name(enum err_code code)
     return names[code];
 }
 
-enum err_code err_set(struct err *e, enum err_code code, const char *format, ...)
+ERR_FORMAT(4, 0)
+static void set_fields(struct err *e, enum err_code code, enum err_cause cause, const char *format,
+                       va_list args)
 {
     CHECK(code != ERR_OK);
     CHECK(code < ERR_CODE_COUNT);
-    if (e == NULL) {
-        return code;
+    if (e != NULL) {
+        e->code = code;
+        e->cause = cause;
+        (void)vsnprintf(e->text, sizeof e->text, format, args);
     }
-    e->code = code;
+}
+
+enum err_code err_set(struct err *e, enum err_code code, const char *format, ...)
+{
     va_list args;
     va_start(args, format);
-    (void)vsnprintf(e->text, sizeof e->text, format, args);
+    set_fields(e, code, ERR_CAUSE_NONE, format, args);
+    va_end(args);
+    return code;
+}
+
+enum err_code err_set_caused(struct err *e, enum err_code code, enum err_cause cause,
+                             const char *format, ...)
+{
+    va_list args;
+    va_start(args, format);
+    set_fields(e, code, cause, format, args);
     va_end(args);
     return code;
 }

@@ -12,6 +12,7 @@
 #define TIDEMARK_BASE_ERR_H
 
 #include <stdarg.h>
+#include <stdbool.h>
 
 #define MUST_CHECK __attribute__((warn_unused_result))
 #define ERR_FORMAT(fmt_index, args_index) __attribute__((format(printf, fmt_index, args_index)))
@@ -38,10 +39,26 @@ enum err_code {
     ERR_CODE_COUNT
 };
 
+/* Tells errors of one code apart where a caller must react differently. Peers send these numbers. */
+enum err_cause {
+    ERR_CAUSE_NONE = 0,
+    ERR_CAUSE_ALL_SERIES,   /* a limit on the series of all tables together */
+    ERR_CAUSE_TABLE_SERIES, /* the limit on the series of one table */
+    ERR_CAUSE_QUOTA,        /* a quota of a database */
+    ERR_CAUSE_CATALOG_SIZE, /* a limit on tables or columns that no upgrade raises */
+    ERR_CAUSE_COUNT
+};
+
+static inline bool err_cause_is_series_limit(enum err_cause cause)
+{
+    return cause == ERR_CAUSE_ALL_SERIES || cause == ERR_CAUSE_TABLE_SERIES;
+}
+
 enum { ERR_TEXT_SIZE = 512 };
 
 struct err {
     enum err_code code;
+    enum err_cause cause;
     char text[ERR_TEXT_SIZE]; /* always NUL-terminated; truncated if too long */
 };
 
@@ -50,6 +67,10 @@ const char *err_name(enum err_code code);
 
 /* Sets the code and the message. Returns 'code', for use in a return statement. */
 enum err_code err_set(struct err *e, enum err_code code, const char *format, ...) ERR_FORMAT(3, 4);
+
+/* Like err_set(), which sets no cause. err_wrap() keeps the cause. */
+enum err_code err_set_caused(struct err *e, enum err_code code, enum err_cause cause,
+                             const char *format, ...) ERR_FORMAT(4, 5);
 
 /* Prepends "<format>: " to the message and returns e->code. 'e' must hold an error. Returns
  * ERR_IO if 'e' is NULL, so save the original code where it matters. */

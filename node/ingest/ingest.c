@@ -41,7 +41,6 @@
 #include "proto/influx/line_protocol.h"
 #include "tsdb/access/access.h"
 #include "tsdb/apply/loss_account.h"
-#include "tsdb/catalog/quota.h"
 #include "tsdb/store/parsed_write.h"
 #include "tsdb/transaction/cold_overlap.h"
 #include "tsdb/tsdb_series.h"
@@ -261,7 +260,7 @@ static void done_catch_up(struct member_request *r, const struct member_reply *r
     struct ingest *in = (struct ingest *)r;
     call_answered(&in->call);
     if (reply->code != ERR_OK) {
-        (void)err_set(&in->err, reply->code, "%s", reply->text);
+        (void)err_set_caused(&in->err, reply->code, reply->cause, "%s", reply->text);
         advance(in, FAILING);
         return;
     }
@@ -313,7 +312,7 @@ static void done_change(struct member_request *r, const struct member_reply *rep
         (void)defer(in, in->change_next < count_changes(in) ? CHANGING_CATALOG : CATCHING_UP);
         return;
     }
-    (void)err_set(&in->err, reply->code, "%s", reply->text);
+    (void)err_set_caused(&in->err, reply->code, reply->cause, "%s", reply->text);
     if (is_outdated(reply->code)) {
         (void)defer(in, CATCHING_UP);
     } else {
@@ -338,7 +337,7 @@ static enum ingest_state change_catalog(struct ingest *in)
 static enum ingest_state recovery_for(const struct ingest *in, const struct member_reply *reply)
 {
     /* Another parse finds the lines of the new series, so that only those are refused. */
-    bool may_divide = series_limits_is_refusal(reply->text) &&
+    bool may_divide = err_cause_is_series_limit(reply->cause) &&
                       !in->options.series_limits.distrusts_filters &&
                       catalog_cluster_version(in->catalog) >= CLUSTER_VERSION_5;
     if (is_outdated(reply->code) || may_divide) {
@@ -357,7 +356,7 @@ static enum ingest_state end_write(struct ingest *in)
     }
     if (in->err.code != ERR_OK) {
         in->options.series_limits.distrusts_filters |=
-            quota_is_refusal(in->err.text) || series_limits_is_refusal(in->err.text);
+            in->err.cause == ERR_CAUSE_QUOTA || err_cause_is_series_limit(in->err.cause);
         return in->recovery == FAILING ? FAILING : defer(in, in->recovery);
     }
     size_t count = 0;
@@ -376,7 +375,7 @@ static void done_write(struct member_request *r, const struct member_reply *repl
     loss_account_tally(&reply->result.losses, in->catalog, (struct bytes){0}, &in->batch_tally);
     /* Of several errors, keep the first that a newer catalog cannot cure. */
     if (reply->code != ERR_OK && (in->err.code == ERR_OK || is_outdated(in->err.code))) {
-        (void)err_set(&in->err, reply->code, "%s", reply->text);
+        (void)err_set_caused(&in->err, reply->code, reply->cause, "%s", reply->text);
         in->recovery = recovery_for(in, reply);
     }
     advance(in, end_write(in));
@@ -709,12 +708,12 @@ static void release(struct call *c)
     mem_free(in);
 }
 
-static void note_refusal(void *context, uint64_t line, const char *reason)
+static void note_refusal(void *context, uint64_t line, const struct err *reason)
 {
     struct ingest *in = context;
-    ingest_refusals_add(&in->refusals, line, reason, false);
-    if (in->batch_series_err.code == ERR_OK && series_limits_is_shared_refusal(reason)) {
-        (void)err_set(&in->batch_series_err, ERR_FULL, "%s", reason);
+    ingest_refusals_add(&in->refusals, line, reason->text, false);
+    if (in->batch_series_err.code == ERR_OK && reason->cause == ERR_CAUSE_ALL_SERIES) {
+        in->batch_series_err = *reason;
     }
 }
 

@@ -9,7 +9,6 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
-#include "tsdb/series/series_limits.h"
 
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* bytes of parsed records */
 
@@ -23,14 +22,14 @@ static void count_refused(struct ingest_records *r, struct bytes table, enum wri
 }
 
 static void refuse_record(void *self, const struct sql_record *record, const char *reason,
-                          bool is_type_conflict, struct bytes column)
+                          enum err_cause cause, bool is_type_conflict, struct bytes column)
 {
     struct ingest_records *r = self;
-    count_refused(r, record->table, loss_account_reason_of_refusal(reason, is_type_conflict), 1,
+    count_refused(r, record->table, loss_account_reason_of_refusal(cause, is_type_conflict), 1,
                   column);
     ingest_refusals_add(r->options.refusals, record->position, reason, is_type_conflict);
     if (r->options.may_await_room && !r->has_stored_unrepeatable && r->series_err.code == ERR_OK &&
-        series_limits_is_shared_refusal(reason)) {
+        cause == ERR_CAUSE_ALL_SERIES) {
         (void)err_set(&r->series_err, ERR_FULL, "%s", reason);
         r->batch.is_abandoned = r->has_unrepeatable;
     }
@@ -48,7 +47,7 @@ void ingest_records_refuse_conflict(struct ingest_records *r, const struct sql_r
                                     struct bytes column, const char *reason)
 {
     r->record_count++;
-    refuse_record(r, record, reason, true, column);
+    refuse_record(r, record, reason, ERR_CAUSE_NONE, true, column);
 }
 
 static void store_batch(struct ingest_records *r)

@@ -14,7 +14,6 @@
 #include "ingest/prometheus/remote_write.h"
 #include "node/member/commit/member_clock.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/catalog/catalog_limits.h"
 
 enum {
     MESSAGE_SIZE = ERR_TEXT_SIZE + 100,
@@ -400,7 +399,7 @@ static void fail(struct call *c, const struct err *e)
     const struct metric_request *m = request_of(c);
     if (m->refusal != HTTP_NOT_REFUSED && c->http != NULL) {
         m->protocol->refuse(c, m->refusal, e->text);
-    } else if (catalog_limits_is_refusal(e->text)) {
+    } else if (e->cause == ERR_CAUSE_CATALOG_SIZE) {
         call_fail_write(c, ERR_INVALID, e->text, NULL);
     } else if (http_status_of_err(e->code) >= HTTP_INTERNAL_ERROR) {
         call_fail(c, ERR_UNAVAILABLE, e->text, NULL); /* every sender retries after this status */

@@ -172,6 +172,7 @@ void member_peer_message(struct member *m, uint64_t peer_id, struct bytes messag
 
 struct member_reply {
     enum err_code code; /* ERR_OK or the error, which may also come from applying the command */
+    enum err_cause cause;
     const char *text; /* the error message, or on success a note or ""; valid only during done() */
     uint64_t index;
     uint64_t blocked_ms;       /* how long writes had to wait for a change of ts.wal.wal_level */

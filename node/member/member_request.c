@@ -89,27 +89,33 @@ void member_reply_with(struct member_request *r, const struct member_reply *repl
     CHECK(r->phase == REQUEST_IDLE);
     buf_deinit(&r->held);
     r->cold_refusals = 0;
-    if (reply->code == ERR_FULL && series_limits_is_refusal(reply->text)) {
+    if (reply->code == ERR_FULL) {
         reply_without_table(r, *reply);
     } else {
         r->done(r, reply);
     }
 }
 
-void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
+void member_reply_refusal(struct member_request *r, const struct err *e)
 {
-    char text[ERR_TEXT_SIZE];
-    va_list args;
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
     char address[LIMIT_ADDRESS_SIZE_MAX + 1];
     struct member_reply reply = {
-        .code = code,
-        .text = text,
+        .code = e->code,
+        .cause = e->cause,
+        .text = e->text,
         .leader = member_leader_address(r->member, address),
     };
     member_reply_with(r, &reply);
+}
+
+void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
+{
+    struct err e = {.code = code};
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(e.text, sizeof e.text, format, args);
+    va_end(args);
+    member_reply_refusal(r, &e);
 }
 
 void member_reply_lagging(struct member_request *r, const char *why)
@@ -132,6 +138,7 @@ void member_reply_result(struct member_request *r, const struct tsdb_result *res
 {
     struct member_reply reply = {
         .code = result->code,
+        .cause = result->cause,
         .text = result->text,
         .index = result->index,
         .leader = "",

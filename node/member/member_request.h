@@ -38,6 +38,8 @@ struct member_requests {
 void member_start_request(struct member *m, struct member_request *r);
 void member_reply_error(struct member_request *r, enum err_code code, const char *format, ...)
     ERR_FORMAT(3, 4);
+/* Replies with the code, cause and text of the error. */
+void member_reply_refusal(struct member_request *r, const struct err *e);
 void member_reply_with(struct member_request *r, const struct member_reply *reply);
 /* Fails a read because this node will not apply its index soon. */
 void member_reply_lagging(struct member_request *r, const char *why);

@@ -8,7 +8,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire_message.h"
 #include "tsdb/apply/loss_account.h"
-#include "tsdb/series/series_limits.h"
+#include "tsdb/catalog/catalog.h"
 
 static unsigned durability_of(const struct member *m)
 {
@@ -87,8 +87,8 @@ static void done_write(struct member_request *r, const struct member_reply *repl
         catalog_unref(catalog);
     } else if (reply->code != ERR_OK && !reply->result.session_unknown && call_is_open(&w->call)) {
         (void)service_account_failure(&w->call, bytes_str(w->database), bytes_str(w->table),
-                                      series_limits_is_refusal(reply->text) ? ERR_RANGE
-                                                                            : reply->code);
+                                      err_cause_is_series_limit(reply->cause) ? ERR_RANGE
+                                                                              : reply->code);
     }
     done_change(r, reply);
 }

@@ -75,15 +75,22 @@ static void note_state(struct sql_gateway *g)
 }
 
 /* Completes the request and wakes its thread. The loop must not touch the request afterwards. */
-static void answer(struct sql_channel *c, enum err_code code, const char *text)
+static void answer_with_cause(struct sql_channel *c, enum err_code code, enum err_cause cause,
+                              const char *text)
 {
     c->request->reply.code = code;
+    c->request->reply.cause = cause;
     c->request->reply.text[0] = '\0';
     if (text[0] != '\0') {
         (void)snprintf(c->request->reply.text, sizeof c->request->reply.text, "%s", text);
     }
     set_state(c, CHANNEL_IDLE);
     net_event_set(&c->answered);
+}
+
+static void answer(struct sql_channel *c, enum err_code code, const char *text)
+{
+    answer_with_cause(c, code, ERR_CAUSE_NONE, text);
 }
 
 bool sql_gateway_has_users(const struct sql_gateway *g)
@@ -209,7 +216,7 @@ static void done_member(struct member_request *member_request, const struct memb
     if (reply->code == ERR_OK && r->kind == SQL_REQUEST_LOCK_LIST) {
         buf_put_bytes(r->status, reply->data);
     }
-    answer(c, reply->code, reply->text);
+    answer_with_cause(c, reply->code, reply->cause, reply->text);
 }
 
 static void done_lock(struct lock_call *call, enum err_code code, const char *why)

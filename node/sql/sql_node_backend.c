@@ -136,7 +136,7 @@ static enum err_code conclude(struct sql_node_backend *b, const struct sql_reque
             "this node did not reach it in time; repeat the transaction");
     }
     if (!is_failover(r->reply.code) || r->result.cold || r->gate_closed) {
-        return err_set(e, r->reply.code, "%s", r->reply.text);
+        return err_set_caused(e, r->reply.code, r->reply.cause, "%s", r->reply.text);
     }
     const char *interruption = b->interruption(b->owner);
     if (interruption != NULL) {

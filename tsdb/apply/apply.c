@@ -40,6 +40,7 @@ static struct tsdb_result *add_result(struct tsdb_results *r, enum command_kind 
     struct tsdb_result *result = &r->items[r->count++];
     result->kind = kind;
     result->code = ERR_OK;
+    result->cause = ERR_CAUSE_NONE;
     result->repeated = false;
     result->session_unknown = false;
     result->cold = false;
@@ -86,6 +87,7 @@ static void run_command(struct command_run *r)
     change_log_end(r->db);
     kept_search_end(r->db, before, command, result->index, result->code == ERR_OK);
     if (result->code != ERR_OK) {
+        result->cause = e.cause;
         (void)snprintf(result->text, sizeof result->text, "%s", e.text);
     } else {
         result->transaction_id = command->kind == COMMAND_TRANSACTION

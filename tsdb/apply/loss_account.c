@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "tsdb/access/access.h"
 #include "tsdb/apply/future_rows.h"
-#include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -188,13 +187,13 @@ bool loss_account_may_see(const struct access *a, struct actor actor,
             access_rights(a, actor, bytes_str(entry->database), bytes_str(entry->sum.table)) != 0);
 }
 
-enum write_reason loss_account_reason_of_refusal(const char *text, bool is_type_conflict)
+enum write_reason loss_account_reason_of_refusal(enum err_cause cause, bool is_type_conflict)
 {
     if (is_type_conflict) {
         return WRITE_REASON_TYPE_CONFLICT;
     }
-    if (quota_is_refusal(text)) {
+    if (cause == ERR_CAUSE_QUOTA) {
         return WRITE_REASON_QUOTA;
     }
-    return series_limits_is_refusal(text) ? WRITE_REASON_SERIES_LIMIT : WRITE_REASON_REFUSED;
+    return err_cause_is_series_limit(cause) ? WRITE_REASON_SERIES_LIMIT : WRITE_REASON_REFUSED;
 }

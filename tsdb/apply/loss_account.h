@@ -38,6 +38,6 @@ const struct table *loss_account_shown_table(const struct catalog *c, const stru
 bool loss_account_may_see(const struct access *a, struct actor actor,
                           const struct write_entry *entry);
 
-enum write_reason loss_account_reason_of_refusal(const char *text, bool is_type_conflict);
+enum write_reason loss_account_reason_of_refusal(enum err_cause cause, bool is_type_conflict);
 
 #endif

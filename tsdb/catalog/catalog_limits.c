@@ -3,6 +3,7 @@
 #include "tsdb/catalog/catalog_limits.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_state.h"
@@ -13,14 +14,16 @@ enum { TABLE_SIZE = 6144, COLUMN_SIZE = 384 };
 #define ADVICE "; SHOW QUOTAS tells an admin which database has them"
 #define UPGRADE_ADVICE "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`"
 
-const char *catalog_limits_advice(const struct catalog *c)
+enum err_code catalog_limits_refuse(const struct catalog *c, struct err *e, const char *format, ...)
 {
-    return c->cluster_version >= CLUSTER_VERSION_5 ? ADVICE : UPGRADE_ADVICE;
-}
-
-bool catalog_limits_is_refusal(const char *text)
-{
-    return strstr(text, ADVICE) != NULL;
+    char limit[ERR_TEXT_SIZE];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(limit, sizeof limit, format, args);
+    va_end(args);
+    return c->cluster_version >= CLUSTER_VERSION_5
+               ? err_set_caused(e, ERR_FULL, ERR_CAUSE_CATALOG_SIZE, "%s" ADVICE, limit)
+               : err_set(e, ERR_FULL, "%s" UPGRADE_ADVICE, limit);
 }
 
 struct catalog_share catalog_limits(const struct catalog *c)
@@ -43,15 +46,15 @@ enum err_code catalog_check_totals(const struct catalog *c, const struct table *
         return ERR_OK;
     }
     if (catalog_totals(c).tables >= max.tables) {
-        return err_set(e, ERR_FULL, "there are %zu tables, no more are allowed%s", max.tables,
-                       catalog_limits_advice(c));
+        return catalog_limits_refuse(c, e, "there are %zu tables, no more are allowed", max.tables);
     }
     size_t columns = c->column_count + added->column_count + added->tag_count;
     if (columns > max.columns) {
-        return err_set(e, ERR_FULL,
-                       "all tables together would have %zu columns and tags, at most %zu are "
-                       "allowed%s",
-                       columns, max.columns, catalog_limits_advice(c));
+        return catalog_limits_refuse(
+            c, e,
+            "all tables together would have %zu columns and tags, at most %zu are "
+            "allowed",
+            columns, max.columns);
     }
     return c->declared_size + added->declared.size <= CATALOG_DECLARATIONS_SIZE_MAX
                ? ERR_OK
@@ -70,8 +73,8 @@ enum err_code catalog_check_memory(struct catalog_share totals, uint64_t series_
         (totals.tables * TABLE_SIZE) + (totals.columns * COLUMN_SIZE) <= size_max) {
         return ERR_OK;
     }
-    return err_set(e, ERR_FULL,
-                   "cannot add tables or columns: they fill the %" PRIu64
-                   " MiB that a voter has for them: drop some, or add memory" ADVICE,
-                   size_max / LIMIT_MIB);
+    return err_set_caused(e, ERR_FULL, ERR_CAUSE_CATALOG_SIZE,
+                          "cannot add tables or columns: they fill the %" PRIu64
+                          " MiB that a voter has for them: drop some, or add memory" ADVICE,
+                          size_max / LIMIT_MIB);
 }

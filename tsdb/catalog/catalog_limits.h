@@ -23,9 +23,9 @@ MUST_CHECK enum err_code catalog_check_totals(const struct catalog *c, const str
  * call this. */
 MUST_CHECK enum err_code catalog_check_memory(struct catalog_share totals, uint64_t series_budget,
                                               struct err *e);
-/* The end of a refusal's text. It names no database, because any sender gets it. */
-const char *catalog_limits_advice(const struct catalog *c);
-/* Whether the text points to SHOW QUOTAS, so that a retry cannot help. */
-bool catalog_limits_is_refusal(const char *text);
+/* Sets ERR_FULL for a limit of catalog_limits(), and appends advice. That names no database, because
+ * any sender gets it. */
+enum err_code catalog_limits_refuse(const struct catalog *c, struct err *e, const char *format, ...)
+    ERR_FORMAT(3, 4);
 
 #endif

@@ -13,8 +13,6 @@
 #include "tsdb/catalog/catalog_state.h"
 #include "tsdb/catalog/series.h"
 
-#define REFUSAL_START "quota exceeded: database "
-
 enum { ROW_ID_FIELDS = 2 }; /* the hidden fields of table_has_row_ids() */
 
 static const struct {
@@ -140,13 +138,9 @@ enum err_code quota_meter_check(struct quota_meter *m, uint64_t more, struct err
     if (m->max == 0 || more == 0 || m->database == NULL || quota_meter_used(m) + more <= m->max) {
         return ERR_OK;
     }
-    return err_set(e, ERR_RANGE,
-                   REFUSAL_START "\"%.63s\" may have %" PRIu64 " %s: %s, or raise its setting %s",
-                   m->database->name, m->max, quotas[m->quota].items, quotas[m->quota].advice,
-                   quotas[m->quota].setting);
-}
-
-bool quota_is_refusal(const char *text)
-{
-    return strstr(text, REFUSAL_START) != NULL;
+    return err_set_caused(e, ERR_RANGE, ERR_CAUSE_QUOTA,
+                          "quota exceeded: database \"%.63s\" may have %" PRIu64
+                          " %s: %s, or raise its setting %s",
+                          m->database->name, m->max, quotas[m->quota].items,
+                          quotas[m->quota].advice, quotas[m->quota].setting);
 }

@@ -43,7 +43,4 @@ struct quota_meter quota_meter_of(const struct catalog *c, struct bytes database
 uint64_t quota_meter_used(struct quota_meter *m);
 MUST_CHECK enum err_code quota_meter_check(struct quota_meter *m, uint64_t more, struct err *e);
 
-/* Works on the text, because sessions store it and the leader forwards it. */
-bool quota_is_refusal(const char *text);
-
 #endif

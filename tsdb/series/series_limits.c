@@ -105,8 +105,8 @@ const struct table *series_largest_table(const struct catalog *c)
 
 /* Builds the error for a series limit. Checkpoints store the text, so it must be identical on every
  * node. */
-static enum err_code refuse(const struct table *t, const char *limit, const char *advice,
-                            struct err *e)
+static enum err_code refuse(enum err_cause cause, const struct table *t, const char *limit,
+                            const char *advice, struct err *e)
 {
     char culprit[CULPRIT_SIZE] = "";
     uint64_t values = 0;
@@ -117,19 +117,8 @@ static enum err_code refuse(const struct table *t, const char *limit, const char
                        NAME_SIZE_SHOWN, t->database, NAME_SIZE_SHOWN, t->name,
                        series_set_count(t->series), NAME_SIZE_SHOWN, tag->name, values);
     }
-    return err_set(e, ERR_FULL, REFUSAL_START "%s%s" ADVICE_START "%s", limit, culprit, advice);
-}
-
-bool series_limits_is_refusal(const char *text)
-{
-    return strstr(text, REFUSAL_START) != NULL;
-}
-
-bool series_limits_is_shared_refusal(const char *text)
-{
-    const char *start = strstr(text, REFUSAL_START);
-    const char *own = start == NULL ? NULL : strstr(start, OF_OWN_TABLE);
-    return start != NULL && (own == NULL || (size_t)(own - start) > strcspn(start, ";"));
+    return err_set_caused(e, ERR_FULL, cause, REFUSAL_START "%s%s" ADVICE_START "%s", limit,
+                          culprit, advice);
 }
 
 static bool names_table(const char *culprit, const struct table *t)
@@ -184,7 +173,7 @@ enum err_code series_limits_check(const struct series_limits *l, const struct ca
         (void)snprintf(limit, sizeof limit,
                        "they fill the %" PRIu64 " MiB that a voter has for them",
                        l->budget_reached / LIMIT_MIB);
-        return refuse(largest_of(l, c), limit, "add memory", e);
+        return refuse(ERR_CAUSE_ALL_SERIES, largest_of(l, c), limit, "add memory", e);
     }
     bool by_count = more.count > 0 && now.count + more.count > l->count_max;
     if (!by_count && (more.size == 0 || now.size + more.size <= l->size_max)) {
@@ -195,7 +184,7 @@ enum err_code series_limits_check(const struct series_limits *l, const struct ca
     }
     (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 "%s",
                    by_count ? l->count_max : l->size_max, by_count ? "" : " bytes of tags");
-    return refuse(largest_of(l, c), limit, "raise ts.series.max_count", e);
+    return refuse(ERR_CAUSE_ALL_SERIES, largest_of(l, c), limit, "raise ts.series.max_count", e);
 }
 
 enum err_code series_limits_check_table(const struct series_limits *l, const struct table *t,
@@ -207,5 +196,5 @@ enum err_code series_limits_check_table(const struct series_limits *l, const str
     }
     char limit[NAME_SIZE_SHOWN * 2];
     (void)snprintf(limit, sizeof limit, "the limit is %" PRIu64 OF_OWN_TABLE, l->table_count_max);
-    return refuse(t, limit, "raise ts.series.max_per_table", e);
+    return refuse(ERR_CAUSE_TABLE_SERIES, t, limit, "raise ts.series.max_per_table", e);
 }

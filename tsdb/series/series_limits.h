@@ -53,14 +53,9 @@ MUST_CHECK enum err_code series_limits_check_table(const struct series_limits *l
                                                    const struct table *t, uint64_t more,
                                                    struct err *e);
 
-/* Returns whether 'text' is a series limit error, which may name the largest table. This function
- * and series_limits_hide_table() work on the text, because checkpoints store it and a leader of any
- * release may send it. */
-bool series_limits_is_refusal(const char *text);
-/* Whether that error is of a limit on all tables together. */
-bool series_limits_is_shared_refusal(const char *text);
 /* Removes the table's name from a series limit error, unless the table is 'shown', which may be
- * NULL. Other texts are unchanged. */
+ * NULL. Other texts are unchanged. It edits the text, because checkpoints store that and a leader
+ * of any release may send it. */
 void series_limits_hide_table(char *text, const struct table *shown);
 
 /* The primary tag with the most values, and their number. NULL: the table has none. */

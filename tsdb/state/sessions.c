@@ -10,6 +10,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sorted.h"
+#include "tsdb/core/refusal_text.h"
 
 enum {
     NONE = LIMIT_SESSIONS, /* no slot */
@@ -331,6 +332,7 @@ static void give_again(const struct answer *a, struct tsdb_result *r)
         r->losses = *a->losses;
     }
     if (a->text != NULL) {
+        r->cause = refusal_text_cause(a->code, a->text);
         (void)snprintf(r->text, sizeof r->text, "%s", a->text);
     }
 }

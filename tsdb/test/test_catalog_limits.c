@@ -4,6 +4,7 @@
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_state.h"
 #include "tsdb/catalog/table_edit.h"
+#include "tsdb/core/refusal_text.h"
 #include "tsdb/test/fixture.h"
 
 /* Adds tables until the catalog refuses one. */
@@ -36,7 +37,8 @@ TEST(catalog_limits, cluster_version_5_has_65536_tables)
     fill(c, &e);
     EXPECT_STR(e.text, "there are 65536 tables, no more are allowed; SHOW QUOTAS tells an admin "
                        "which database has them");
-    EXPECT(catalog_limits_is_refusal(e.text));
+    EXPECT(e.cause == ERR_CAUSE_CATALOG_SIZE);
+    EXPECT(refusal_text_cause(e.code, e.text) == e.cause);
     struct buf encoded = {0};
     catalog_encode(c, &encoded);
     catalog_unref(c);

@@ -92,7 +92,17 @@ static void wrap_nothing(void *e)
 
 TEST(err, success_has_no_story)
 {
-    struct err e = {ERR_OK, ""};
+    struct err e = {.code = ERR_OK};
     EXPECT_DIES(set_ok, &e, "check failed: code != ERR_OK");
     EXPECT_DIES(wrap_nothing, &e, "check failed: e->code != ERR_OK");
+}
+
+TEST(err, a_cause_survives_wrapping_but_not_the_next_error)
+{
+    struct err e;
+    (void)err_set_caused(&e, ERR_RANGE, ERR_CAUSE_QUOTA, "inner");
+    (void)err_wrap(&e, "outer");
+    EXPECT(e.cause == ERR_CAUSE_QUOTA);
+    (void)err_set(&e, ERR_RANGE, "other");
+    EXPECT(e.cause == ERR_CAUSE_NONE);
 }

@@ -43,7 +43,7 @@ static enum err_code reopen(struct fixture *f)
 static struct fixture fixture_open(struct bytes payload)
 {
     struct fake_disk *disk = fake_disk_create(1);
-    struct fixture f = {disk, fake_disk_io(disk), NULL, {ERR_OK, ""}};
+    struct fixture f = {disk, fake_disk_io(disk), NULL, {.code = ERR_OK}};
     REQUIRE_OK(io_twin_create(f.io, "/", "hard", MAGIC, payload, &f.twin, &f.err));
     return f;
 }
@@ -398,7 +398,7 @@ TEST(io_twin, open_and_create_report_each_failure)
     for (unsigned create = 0; create < 2; create++) {
         for (uint64_t calls = 0;; calls++) {
             struct fake_disk *disk = fake_disk_create(1);
-            struct fixture f = {disk, fake_disk_io(disk), NULL, {ERR_OK, ""}};
+            struct fixture f = {disk, fake_disk_io(disk), NULL, {.code = ERR_OK}};
             if (create == 0) {
                 EXPECT_OK(io_twin_create(f.io, "/", "hard", MAGIC, text("a"), &f.twin, &f.err));
                 io_twin_close(f.twin);

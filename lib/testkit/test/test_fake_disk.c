@@ -18,7 +18,7 @@ struct fixture {
 static struct fixture fixture_open(void)
 {
     struct fake_disk *disk = fake_disk_create(1);
-    return (struct fixture){disk, fake_disk_io(disk), {ERR_OK, ""}};
+    return (struct fixture){disk, fake_disk_io(disk), {.code = ERR_OK}};
 }
 
 static void fixture_close(struct fixture *f)

@@ -20,7 +20,7 @@ struct fixture {
 static struct fixture fixture_open(void)
 {
     struct fake_disk *disk = fake_disk_create(1);
-    struct fixture f = {disk, fake_disk_io(disk), NULL, {ERR_OK, ""}};
+    struct fixture f = {disk, fake_disk_io(disk), NULL, {.code = ERR_OK}};
     REQUIRE_OK(io_open(f.io, "a", IO_WRITE | IO_CREATE, &f.file, &f.err));
     struct bytes part = bytes_str("0123456789");
     EXPECT_OK(file_write_at(f.file, 0, &part, 1, &f.err));

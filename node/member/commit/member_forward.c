@@ -6,6 +6,7 @@
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
+#include "tsdb/core/refusal_text.h"
 
 /* --- forwarding requests to the leader --- */
 
@@ -197,6 +198,7 @@ static void done_forwarded(struct member_request *r, const struct member_reply *
     tidemark__peer__v1__forward_answer__init(&answer);
     answer.token = f->token;
     answer.code = (uint32_t)reply->code;
+    answer.cause = (uint32_t)reply->cause;
     answer.text = (char *)(uintptr_t)reply->text;
     answer.index = reply->index;
     answer.blocked_ms = reply->blocked_ms;
@@ -389,6 +391,9 @@ void member_take_forward_response(struct member *m, uint64_t peer_id,
     request_list_remove(&m->forwarder.commands, r);
     struct member_reply reply = {
         .code = (enum err_code)a->code,
+        .cause = a->cause > ERR_CAUSE_NONE && a->cause < ERR_CAUSE_COUNT
+                     ? (enum err_cause)a->cause
+                     : refusal_text_cause((enum err_code)a->code, a->text),
         .text = a->text,
         .index = a->index,
         .blocked_ms = a->blocked_ms,
@@ -397,6 +402,7 @@ void member_take_forward_response(struct member *m, uint64_t peer_id,
     struct cursor encoded = cursor_of(result);
     member_result_read(&encoded, &reply.result);
     reply.result.code = reply.code;
+    reply.result.cause = reply.cause;
     reply.result.losses = write_losses_decode(bytes_of(a->losses.data, a->losses.len));
     member_reply_with(r, &reply);
 }

@@ -389,7 +389,7 @@ static void accept_clock(struct member *m, struct command command, struct member
     if (member_clock_accept(m, &command, &e) == ERR_OK) {
         add_to_batch(m, &command, (struct tsdb_load){0}, NULL, r);
     } else {
-        member_reply_error(r, e.code, "%s", e.text);
+        member_reply_refusal(r, &e);
     }
 }
 
@@ -423,7 +423,7 @@ static void propose_here(struct member *m, const struct command *command, struct
         is_refused(m, command, precheck, &load, &e) ||
         archiver_allows_command(m, command, &e) != ERR_OK ||
         member_streams_check_command(m, command, &e) != ERR_OK) {
-        member_reply_error(r, e.code, "%s", e.text);
+        member_reply_refusal(r, &e);
         return;
     }
     if (!member_memory_admit(m, command, load.memory_size, r) ||
@@ -492,7 +492,7 @@ void member_propose_checked(struct member *m, const struct command *command,
                (m->state == MEMBER_STANDALONE && !m->standalone.ready)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
     } else if (member_upgrade_allows(m, command->kind, &e) != ERR_OK) {
-        member_reply_error(r, e.code, "%s", e.text);
+        member_reply_refusal(r, &e);
     } else if (member_handover_hold(m, command, r)) {
         return;
     } else if (m->state == MEMBER_STANDALONE || member_is_leader(m)) {

@@ -123,8 +123,16 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
     if (e->code == ERR_CANCELLED && sql_interrupted(c)) {
         return false; /* sql_interrupted() has set the session's more specific error */
     }
-    return sql_fail(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, "%s",
-                    e->text);
+    return sql_fail_as(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, e);
+}
+
+bool sql_fail_as(struct sql_context *c, const char *state, const struct err *e)
+{
+    sql_fail(c, state, "%s", e->text);
+    if (!c->error.sealed) {
+        c->error.inner_cause = e->cause;
+    }
+    return false;
 }
 
 void sql_set_cause(struct sql_context *c, enum sql_cause cause)

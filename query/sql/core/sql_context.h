@@ -57,8 +57,9 @@ struct sql_violation {
 
 struct sql_error {
     enum sql_cause cause;
-    char state[SQLSTATE_SIZE]; /* SQLSTATE; empty: no error */
-    uint32_t position;         /* 1 + the offset in bytes in the parsed text; 0: none */
+    enum err_cause inner_cause; /* of the error of another component that this one reports */
+    char state[SQLSTATE_SIZE];  /* SQLSTATE; empty: no error */
+    uint32_t position;          /* 1 + the offset in bytes in the parsed text; 0: none */
     char message[SQL_ERROR_TEXT_SIZE];
     char hint[SQL_ERROR_TEXT_SIZE / 2];   /* may be empty */
     char detail[SQL_ERROR_TEXT_SIZE / 2]; /* may be empty */
@@ -219,6 +220,8 @@ bool sql_fail_at(struct sql_context *c, uint32_t position, const char *state, co
                  ...) ERR_FORMAT(4, 5);
 /* Fails with an error of another component, under the SQLSTATE that fits its code. */
 bool sql_fail_with(struct sql_context *c, const struct err *e);
+/* The same under a given SQLSTATE. */
+bool sql_fail_as(struct sql_context *c, const char *state, const struct err *e);
 /* Sets the hint, position or cause of the error, unless a second error was raised since. */
 void sql_hint(struct sql_context *c, const char *format, ...) ERR_FORMAT(2, 3);
 void sql_locate(struct sql_context *c, uint32_t position);

@@ -4,7 +4,6 @@
 #include "sql/restore/restorer.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/transaction/relations/rewrite_pace.h"
-#include "tsdb/catalog/quota.h"
 #include "tsdb/ended/loaded_series.h"
 
 enum { WAITS_MAX = 120, PAUSE_MS = 500, LONG_WAIT_COUNT = 10 };
@@ -66,7 +65,8 @@ bool restore_await_room(struct restorer *r, const struct table *old)
 {
     struct sql_error *error = &r->x->context->error;
     if (series_set_ended(old->series) == NULL || !may_wait(r) ||
-        !(sqlstate_is(error->state, SQLSTATE_OUT_OF_MEMORY) || quota_is_refusal(error->message))) {
+        !(sqlstate_is(error->state, SQLSTATE_OUT_OF_MEMORY) ||
+          error->inner_cause == ERR_CAUSE_QUOTA)) {
         return false;
     }
     *error = (struct sql_error){0};

@@ -5,7 +5,6 @@
 #include "sql/session/session_state.h"
 #include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/temporary_catalog.h"
-#include "tsdb/series/series_limits.h"
 
 static struct write_moment now_of(const struct sql_backend *b)
 {
@@ -47,7 +46,7 @@ static bool is_final(const struct sql_error *error)
            sqlstate_is(error->state, SQLSTATE_CLASS_INTEGRITY_CONSTRAINT_VIOLATION) ||
            sqlstate_is(error->state, SQLSTATE_CLASS_SYNTAX_OR_ACCESS_RULE) ||
            sqlstate_is(error->state, SQLSTATE_PROGRAM_LIMIT_EXCEEDED) ||
-           series_limits_is_refusal(error->message);
+           err_cause_is_series_limit(error->inner_cause);
 }
 
 static const char *database_of(const struct sql_session *s, const struct catalog *c,

@@ -41,10 +41,10 @@ struct sql_field sql_field_of(const struct table *t, struct declared_index index
 bool sql_fail_definition(struct sql_context *c, const struct err *e)
 {
     if (e->code == ERR_INVALID) {
-        return sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION, "%s", e->text);
+        return sql_fail_as(c, SQLSTATE_INVALID_TABLE_DEFINITION, e);
     }
     if (e->code == ERR_RANGE || e->code == ERR_FULL) {
-        return sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "%s", e->text);
+        return sql_fail_as(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, e);
     }
     return sql_fail_with(c, e);
 }

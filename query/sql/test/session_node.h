@@ -157,7 +157,9 @@ static void session_node_unpin(void *self, struct tsdb_view *view)
 
 static enum err_code session_node_result(struct session_node *n, enum err_code code, struct err *e)
 {
-    return code == ERR_OK ? code : err_set(e, code, "%s", n->store.result.text);
+    return code == ERR_OK
+               ? code
+               : err_set_caused(e, code, n->store.result.cause, "%s", n->store.result.text);
 }
 
 static enum err_code session_node_propose(void *self, enum command_kind kind, struct bytes body,

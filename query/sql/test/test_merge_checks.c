@@ -96,9 +96,10 @@ TEST(merge_checks, only_a_partial_row_conflicts_with_a_change_of_the_rule)
 }
 
 static void note_position(void *positions, const struct sql_record *record, const char *reason,
-                          bool is_type_conflict, struct bytes column)
+                          enum err_cause cause, bool is_type_conflict, struct bytes column)
 {
     (void)reason;
+    (void)cause;
     (void)is_type_conflict;
     (void)column;
     *(uint64_t *)positions |= UINT64_C(1) << record->position;

@@ -36,7 +36,7 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
         sql_hint(c, "Run the transaction again.");
         return false;
     }
-    return e->code == ERR_RANGE ? sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "%s", e->text)
+    return e->code == ERR_RANGE ? sql_fail_as(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, e)
                                 : sql_fail_with(c, e);
 }
 

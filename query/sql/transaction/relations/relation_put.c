@@ -89,7 +89,7 @@ static bool fail_refusal(struct sql_execution *x, const struct err *e)
     }
     const char *state = e->code == ERR_INVALID ? SQLSTATE_INVALID_TABLE_DEFINITION
                                                : SQLSTATE_PROGRAM_LIMIT_EXCEEDED;
-    return sql_fail(x->context, state, "%s", e->text);
+    return sql_fail_as(x->context, state, e);
 }
 
 bool sql_relation_finish(struct sql_execution *x, struct table *added)
