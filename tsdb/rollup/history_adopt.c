@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/ended/series_cursor.h"
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -19,7 +19,7 @@ struct history_adoption {
     struct table *widened; /* the view, with the width of the level */
     struct rollup_compute *of_view;
     struct rollup_compute *of_level;
-    struct history_converter *converter;
+    struct bucket_converter *converter;
     struct series_cursor *cursor;
     const struct series *series;
     int64_t end;
@@ -44,7 +44,7 @@ struct history_adoption *history_adoption_open(const struct tsdb_view *v, const 
     a->widened->declared.rollup.origin = d->origin;
     a->of_view = rollup_compute_open(v, a->widened, view->id, NULL);
     a->of_level = rollup_compute_open(v, level, level->id, NULL);
-    a->converter = history_converter_open(&view->declared.rollup, d, a->source, NULL);
+    a->converter = bucket_converter_open(&view->declared.rollup, d, a->source, NULL);
     a->cursor = series_cursor_open(v, a->source, series_all());
     a->end = end;
     a->reached = end - 1;
@@ -57,7 +57,7 @@ struct history_adoption *history_adoption_open(const struct tsdb_view *v, const 
 void history_adoption_close(struct history_adoption *a)
 {
     (void)!series_cursor_close(a->cursor, ERR_OK, NULL);
-    history_converter_close(a->converter);
+    bucket_converter_close(a->converter);
     rollup_compute_close(a->of_level);
     rollup_compute_close(a->of_view);
     table_unref(a->widened);
@@ -101,7 +101,7 @@ static void put_merged(struct history_adoption *a, size_t i, const uint64_t *own
 {
     const uint64_t *words = rollup_compute_words(a->of_view, i);
     int64_t start = rollup_compute_start(a->of_view, i);
-    enum err_code code = history_convert_words(a->converter, words, a->words, NULL);
+    enum err_code code = bucket_convert_words(a->converter, words, a->words, NULL);
     CHECK(code == ERR_OK); /* no type changes */
     take_times(a, words, start);
     if (own != NULL) {

@@ -4,7 +4,7 @@
 #ifndef TIDEMARK_SQL_RESTORE_BUCKET_MAP_H
 #define TIDEMARK_SQL_RESTORE_BUCKET_MAP_H
 
-#include "sql/restore/bucket_walk.h"
+#include "sql/dml/buckets/bucket_walk.h"
 #include "sql/restore/field_map.h"
 
 struct bucket_map {

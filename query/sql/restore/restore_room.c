@@ -3,7 +3,7 @@
  * exceed a limit. A series retires only after a checkpoint has its rows. */
 #include "sql/restore/restorer.h"
 #include "sql/session/sql_transaction.h"
-#include "sql/transaction/relations/rewrite_pace.h"
+#include "sql/transaction/copy_pace.h"
 #include "tsdb/ended/loaded_series.h"
 
 enum { WAITS_MAX = 120, PAUSE_MS = 500, LONG_WAIT_COUNT = 10 };
@@ -26,7 +26,7 @@ size_t restore_series_max(struct restorer *r, const struct table *old, size_t co
     if (v == NULL) {
         return count_max;
     }
-    size_t count = rewrite_pace_slice(v->version, r->database, old);
+    size_t count = copy_pace_slice(v->version, r->database, old);
     r->x->backend->unpin(r->x->backend->self, v);
     return count > 0 && count < count_max ? count : count_max;
 }

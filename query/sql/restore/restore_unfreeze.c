@@ -5,7 +5,7 @@
 #include <math.h>
 
 #include "sql/dml/buckets/bucket_changes.h"
-#include "sql/restore/bucket_walk.h"
+#include "sql/dml/buckets/bucket_walk.h"
 #include "sql/restore/restorer.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/ended/series_cursor.h"

@@ -8,7 +8,7 @@
 #include "sql/rollups/rollups.h"
 #include "sql/states/view_engine.h"
 #include "tsdb/catalog/history.h"
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -18,7 +18,7 @@ struct bucket_export {
     struct rollup_export *records;
     /* For a level of history: that level as a new table would have it, whose measures are sorted. */
     struct table *fresh;
-    struct history_converter *converter;
+    struct bucket_converter *converter;
 };
 
 static void close_export(void *export)
@@ -26,7 +26,7 @@ static void close_export(void *export)
     struct bucket_export *x = export;
     if (x != NULL) {
         rollup_export_close(x->records);
-        history_converter_close(x->converter);
+        bucket_converter_close(x->converter);
         table_unref(x->fresh);
         sql_view_engine_close(x->engine);
         mem_free(x);
@@ -100,7 +100,7 @@ static bool begin_export(struct sql_call *call)
         x->fresh->declared.rollup.width = view->declared.rollup.width;
         x->fresh->declared.rollup.origin = view->declared.rollup.origin;
         x->converter =
-            history_converter_open(&view->declared.rollup, &x->fresh->declared.rollup, t, NULL);
+            bucket_converter_open(&view->declared.rollup, &x->fresh->declared.rollup, t, NULL);
     }
     x->view = view;
     x->engine = sql_view_engine_open(call->context->settings->io);
@@ -136,7 +136,7 @@ static bool export_buckets(struct sql_call *call)
         const struct bucket_export *x = call->site->cache;
         enum err_code code = rollup_export_next(x->records, &record, &done, &e);
         if (code == ERR_OK && x->converter != NULL) {
-            code = history_convert_record(x->converter, &record, &e);
+            code = bucket_convert_record(x->converter, &record, &e);
         }
         sql_guard_resume(was_paused);
         if (code != ERR_OK) {

@@ -5,8 +5,8 @@
 #include "sql/transaction/relations/view_successors.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/history_adopt.h"
-#include "tsdb/rollup/history_convert.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -47,17 +47,17 @@ static void report(const struct load *l, const struct table *level, int64_t end)
     static const char *const names[] = {"count", "count, avg and sum", "min", "max", "first",
                                         "last",  "counter resets"};
     const struct rollup_definition *d = &level->declared.rollup;
-    struct history_converter *c =
-        history_converter_open(&l->view->declared.rollup, d, l->table, NULL);
+    struct bucket_converter *c =
+        bucket_converter_open(&l->view->declared.rollup, d, l->table, NULL);
     struct buf lacking = {0};
     for (size_t i = 0; i < d->measure_count && lacking.size < LISTED_SIZE_MAX; i++) {
         size_t place = table_place_of_id(l->table, d->measures[i].column_id);
-        if (place > 0 && !history_converter_has(c, i)) {
+        if (place > 0 && !bucket_converter_has(c, i)) {
             buf_printf(&lacking, "%s%s of \"%.63s\"", lacking.size > 0 ? "; " : "",
                        names[d->measures[i].function], l->table->columns[place].name);
         }
     }
-    history_converter_close(c);
+    bucket_converter_close(c);
     sql_notify(
         l->x,
         "\"%.63s\" now has the buckets of \"%.63s\" before %s. The view stays until you drop it",

@@ -6,7 +6,7 @@
 #include "sql/transaction/relations/relation_steps.h"
 #include "sql/transaction/relations/view_successors.h"
 #include "tsdb/catalog/history.h"
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -51,13 +51,13 @@ static void warn(const struct view_successors *s, const char *field, const char 
                        field, text);
 }
 
-static struct history_origin origin_of_column(const struct view_successors *s,
-                                              struct declared_index index, size_t old_place)
+static struct bucket_origin origin_of_column(const struct view_successors *s,
+                                             struct declared_index index, size_t old_place)
 {
     struct table_field field = table_declared_field(s->added, index);
     struct sql_stored_type from = sql_stored_type_of(s->removed, table_column_index(old_place));
     struct sql_stored_type to = sql_stored_type_of(s->added, table_column_index(field.place));
-    struct history_origin origin = {true, s->removed->columns[old_place].id, 0};
+    struct bucket_origin origin = {true, s->removed->columns[old_place].id, 0};
     if (!sql_names_have(s->converted, field.name) || field.declared->lacks_history) {
         return origin;
     }
@@ -66,7 +66,7 @@ static struct history_origin origin_of_column(const struct view_successors *s,
         warn(s, field.name,
              "begins again with the rows that exist now, because only a cast between numbers can "
              "convert it");
-        return (struct history_origin){0};
+        return (struct bucket_origin){0};
     }
     origin.exponent = scale_of(&to) - scale_of(&from);
     if (value_is_integer(to.stored) && (value_is_real(from.stored) || origin.exponent < 0)) {
@@ -75,10 +75,10 @@ static struct history_origin origin_of_column(const struct view_successors *s,
     return origin;
 }
 
-static const struct history_origin *find_origins(const struct view_successors *s)
+static const struct bucket_origin *find_origins(const struct view_successors *s)
 {
     struct sql_context *c = s->x->context;
-    struct history_origin *origins = sql_new(s->x->arena, s->added->column_count, sizeof *origins);
+    struct bucket_origin *origins = sql_new(s->x->arena, s->added->column_count, sizeof *origins);
     for (size_t i = 0; i < table_declared_count(s->added) && !sql_failed(c); i++) {
         struct table_field field = table_declared_field(s->added, (struct declared_index){i});
         struct stored_index before;
@@ -117,12 +117,12 @@ static struct table *make_hidden(const struct view_successors *s, size_t level, 
 }
 
 void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
-                             struct rewrite_pace *pace)
+                             struct copy_pace *pace)
 {
     struct sql_execution *x = s->x;
     const struct table *levels[ROLLUP_LEVELS_MAX];
     size_t count = history_levels_of(sql_view_catalog(x->view), s->removed, levels);
-    const struct history_origin *origins = find_origins(s);
+    const struct bucket_origin *origins = find_origins(s);
     uint64_t parent_id = 0;
     if (count != s->added->declared.history.level_count) {
         (void)sql_transaction_ask_rerun(x->transaction, x->context, "the history has changed");
@@ -143,10 +143,10 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
         parent_id = hidden->id;
         hidden->time_floor = hidden->retention_ms > 0 ? levels[i]->time_floor : INT64_MIN;
         if (sql_relation_begin_hidden(x, hidden, s->removed) != 0) {
-            struct history_converter *converter = history_converter_open(
+            struct bucket_converter *converter = bucket_converter_open(
                 &levels[i]->declared.rollup, &hidden->declared.rollup, s->added, origins);
             view_successors_copy_buckets(s, levels[i], hidden, tags, pace, converter);
-            history_converter_close(converter);
+            bucket_converter_close(converter);
         }
         table_unref(hidden);
     }

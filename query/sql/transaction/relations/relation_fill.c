@@ -35,7 +35,7 @@ struct fill {
     uint64_t hidden_index; /* log index at which the hidden table was created; 0: there is none */
     char hidden_name[HIDDEN_NAME_SIZE];
     struct view_successors views;
-    struct rewrite_pace pace;
+    struct copy_pace pace;
     uint64_t rows_reported;
     /* Rows per slice, forced by the pace or by tests (sql_trial.h); 0: slices are limited by bytes. */
     size_t slice_rows;
@@ -126,7 +126,7 @@ static bool commit_slices(struct fill *f)
         put_hidden_step(f, cursor_blob(&in), &steps);
         if (in.size == 0 || steps.size >= SLICE_SIZE) {
             sql_relation_commit_hidden(x, &steps);
-            rewrite_pace_wait(&f->pace, x);
+            copy_pace_wait(&f->pace, x);
         }
     }
     buf_deinit(&steps);
@@ -197,7 +197,7 @@ static bool copy_rows(struct fill *f, struct sql_select *rows)
         if (f->removed == NULL && sql_query_reads_replacing(query)) {
             sql_transaction_fix_snapshot(x->transaction);
         }
-        f->pace = rewrite_pace_of(x, f->removed, f->added);
+        f->pace = copy_pace_of(x, f->removed, f->added);
         f->slice_rows = f->slice_rows != 0 ? f->slice_rows : f->pace.slice_series;
         f->writer = sql_row_writer_open(c, x->transaction, &targets);
         sql_row_writer_divert(f->writer, take_request, f);

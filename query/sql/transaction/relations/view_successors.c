@@ -12,7 +12,7 @@
 #include "sql/states/view_engine.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
 
 enum { LOAD_SIZE = LIMIT_MIB };
@@ -243,7 +243,7 @@ void view_successors_load(struct sql_execution *x, const struct table *authority
 
 void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
                                   const struct table *hidden, const struct rollup_tag_source *tags,
-                                  struct rewrite_pace *pace, struct history_converter *converter)
+                                  struct copy_pace *pace, struct bucket_converter *converter)
 {
     struct sql_context *c = s->x->context;
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
@@ -255,7 +255,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
         struct bytes record = {0};
         struct err e;
         if (rollup_copy_next(copy, &record, &done, &e) != ERR_OK ||
-            (converter != NULL && history_convert_record(converter, &record, &e) != ERR_OK)) {
+            (converter != NULL && bucket_convert_record(converter, &record, &e) != ERR_OK)) {
             sql_fail_with(c, &e);
             break;
         }
@@ -265,7 +265,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
         }
         if (body.size >= LOAD_SIZE || (count > 0 && (done || count == pace->slice_series))) {
             view_successors_load(s->x, s->removed, hidden, &body);
-            rewrite_pace_wait(pace, s->x);
+            copy_pace_wait(pace, s->x);
             count = 0;
         }
     }
@@ -276,7 +276,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
 
 /* A replacement view keeps the old retention cutoff, so that the remainder of an expired bucket
  * stays hidden. */
-bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace)
+bool view_successors_copy(struct view_successors *s, struct copy_pace *pace)
 {
     struct sql_execution *x = s->x;
     const struct rollup_tag_source *tags = tag_sources(s);

@@ -13,7 +13,7 @@
 #ifndef TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 #define TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 
-#include "sql/transaction/relations/rewrite_pace.h"
+#include "sql/transaction/copy_pace.h"
 #include "sql/transaction/sql_relations.h"
 
 struct view_successors {
@@ -32,7 +32,7 @@ bool view_successors_begin(struct view_successors *s);
 /* These test for and copy frozen buckets, using the execution's read view, from which the rows were
  * copied. Before the copy, all rows must be in the hidden table. */
 bool view_successors_need_copy(const struct view_successors *s);
-bool view_successors_copy(struct view_successors *s, struct rewrite_pace *pace);
+bool view_successors_copy(struct view_successors *s, struct copy_pace *pace);
 bool view_successors_exchange(struct view_successors *s);
 
 /* Commits the bucket records in 'body' apart from the transaction, and empties 'body'. */
@@ -41,15 +41,15 @@ void view_successors_load(struct sql_execution *x, const struct table *authority
 
 /* --- for history_successors.c. The catalog exchanges the levels of history by itself. --- */
 
-struct history_converter;
+struct bucket_converter;
 struct rollup_tag_source;
 
 /* 'converter' may be NULL. */
 void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
                                   const struct table *hidden, const struct rollup_tag_source *tags,
-                                  struct rewrite_pace *pace, struct history_converter *converter);
+                                  struct copy_pace *pace, struct bucket_converter *converter);
 bool history_successors_need_copy(const struct view_successors *s);
 void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
-                             struct rewrite_pace *pace);
+                             struct copy_pace *pace);
 
 #endif

@@ -32,7 +32,7 @@ static struct session_client *open_history(struct session_fixture *f, const char
     return c;
 }
 
-TEST(rewrite_pace, a_rewrite_copies_more_ended_series_than_the_limits_allow)
+TEST(copy_pace, a_rewrite_copies_more_ended_series_than_the_limits_allow)
 {
     static const char *const tables[] = {REPLACING_TABLE, HYPERTABLE,
                                          HYPERTABLE "; CREATE UNIQUE INDEX ON r (k, ts)"};
@@ -54,7 +54,7 @@ TEST(rewrite_pace, a_rewrite_copies_more_ended_series_than_the_limits_allow)
     }
 }
 
-TEST(rewrite_pace, a_rewrite_finds_a_duplicate_key_among_ended_series)
+TEST(copy_pace, a_rewrite_finds_a_duplicate_key_among_ended_series)
 {
     struct session_fixture f;
     struct session_client *c = open_history(&f, HYPERTABLE);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lets a rewrite wait until the ended series that it has copied have retired again. */
-#include "sql/transaction/relations/rewrite_pace.h"
+#include "sql/transaction/copy_pace.h"
 
-#include "sql/transaction/relations/relation_steps.h"
+#include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/series/series_limits.h"
@@ -24,7 +24,7 @@ static uint64_t lower_limit(uint64_t limit, uint64_t optional)
     return optional > 0 && optional < limit ? optional : limit;
 }
 
-size_t rewrite_pace_slice(const struct version *v, const char *database, const struct table *old)
+size_t copy_pace_slice(const struct version *v, const char *database, const struct table *old)
 {
     struct series_limits limits = series_limits_of(v->catalog, v->settings);
     uint64_t limit = lower_limit(lower_limit(limits.count_max, limits.table_count_max),
@@ -34,19 +34,19 @@ size_t rewrite_pace_slice(const struct version *v, const char *database, const s
     return fits ? 0 : lower_limit(SLICE_SERIES_MAX, (limit + SLICE_SHARE - 1) / SLICE_SHARE);
 }
 
-struct rewrite_pace rewrite_pace_of(struct sql_execution *x, const struct table *removed,
-                                    const struct table *added)
+struct copy_pace copy_pace_of(struct sql_execution *x, const struct table *removed,
+                              const struct table *added)
 {
     const struct version *v = x->view->version;
     const struct table *old = removed != NULL ? catalog_version(v->catalog, removed) : NULL;
     if (old == NULL || series_set_ended(old->series) == NULL || x->backend->pause == NULL) {
-        return (struct rewrite_pace){0};
+        return (struct copy_pace){0};
     }
-    return (struct rewrite_pace){added->id, count_in_memory(old),
-                                 rewrite_pace_slice(v, old->database, old)};
+    return (struct copy_pace){added->id, count_in_memory(old),
+                              copy_pace_slice(v, old->database, old)};
 }
 
-static bool must_wait(const struct rewrite_pace *p, struct sql_execution *x)
+static bool must_wait(const struct copy_pace *p, struct sql_execution *x)
 {
     struct tsdb_view *v = NULL;
     struct err e;
@@ -63,7 +63,7 @@ static bool must_wait(const struct rewrite_pace *p, struct sql_execution *x)
     return waits;
 }
 
-void rewrite_pace_wait(struct rewrite_pace *p, struct sql_execution *x)
+void copy_pace_wait(struct copy_pace *p, struct sql_execution *x)
 {
     for (unsigned ms = 0; p->hidden_id != 0 && sql_continue(x->context) && must_wait(p, x);
          ms += POLL_MS) {

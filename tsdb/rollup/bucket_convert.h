@@ -2,36 +2,36 @@
 /* Converts buckets to the measures of a level of history. A rewrite needs that for new types, an
  * export for the order in which a new table has its measures, and LOAD HISTORY for the buckets of
  * another view. One thread at a time. */
-#ifndef TIDEMARK_TSDB_ROLLUP_HISTORY_CONVERT_H
-#define TIDEMARK_TSDB_ROLLUP_HISTORY_CONVERT_H
+#ifndef TIDEMARK_TSDB_ROLLUP_BUCKET_CONVERT_H
+#define TIDEMARK_TSDB_ROLLUP_BUCKET_CONVERT_H
 
 #include "tsdb/rollup/rollup_words.h"
 
 /* Where a column of the level's table gets its history. */
-struct history_origin {
+struct bucket_origin {
     bool exists;
     uint32_t column_id; /* in the table of the old buckets */
     int32_t exponent;   /* a number is multiplied by this power of ten */
 };
 
-struct history_converter;
+struct bucket_converter;
 
 /* 'origins' has an item for each column of 'table', which is the table of 'to'. NULL: both
  * definitions are of that table. The definitions and the table must outlive the converter. */
-struct history_converter *history_converter_open(const struct rollup_definition *from,
-                                                 const struct rollup_definition *to,
-                                                 const struct table *table,
-                                                 const struct history_origin *origins);
-void history_converter_close(struct history_converter *c); /* NULL is fine */
+struct bucket_converter *bucket_converter_open(const struct rollup_definition *from,
+                                               const struct rollup_definition *to,
+                                               const struct table *table,
+                                               const struct bucket_origin *origins);
+void bucket_converter_close(struct bucket_converter *c); /* NULL is fine */
 
 /* Whether the old buckets have the measure of 'to' at that position. Otherwise it is empty. */
-bool history_converter_has(const struct history_converter *c, size_t measure);
+bool bucket_converter_has(const struct bucket_converter *c, size_t measure);
 /* Converts the words of one bucket. ERR_RANGE: a number does not fit its new type. */
-MUST_CHECK enum err_code history_convert_words(const struct history_converter *c,
-                                               const uint64_t *words, uint64_t *out, struct err *e);
+MUST_CHECK enum err_code bucket_convert_words(const struct bucket_converter *c,
+                                              const uint64_t *words, uint64_t *out, struct err *e);
 /* Replaces a valid record (rollup_export.h) by one that is valid until the next call. Fails like
- * history_convert_words(). */
-MUST_CHECK enum err_code history_convert_record(struct history_converter *c, struct bytes *record,
-                                                struct err *e);
+ * bucket_convert_words(). */
+MUST_CHECK enum err_code bucket_convert_record(struct bucket_converter *c, struct bytes *record,
+                                               struct err *e);
 
 #endif

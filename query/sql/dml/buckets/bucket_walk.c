@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Computes buckets piece by piece, as a walk asks for them. */
-#include "sql/restore/bucket_walk.h"
+#include "sql/dml/buckets/bucket_walk.h"
 
 #include "base/check.h"
 #include "sql/states/view_engine.h"

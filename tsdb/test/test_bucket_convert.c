@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/codec/column_loops.h"
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/test/keep_fixture.h"
 
 static enum err_code convert(enum measure_function function, enum value_type to_type,
@@ -13,16 +13,16 @@ static enum err_code convert(enum measure_function function, enum value_type to_
     const struct rollup_definition from = {.measures = &old, .measure_count = 1};
     const struct rollup_definition to = {
         .measures = &new, .measure_count = 1, .history.is_level = true};
-    const struct history_origin origins[5] = {[1] = {true, 7, exponent}};
+    const struct bucket_origin origins[5] = {[1] = {true, 7, exponent}};
     const uint64_t words[] = {1, 1, (uint64_t)value, value < 0 ? UINT64_MAX : 0};
-    struct history_converter *c = history_converter_open(&from, &to, t, origins);
-    enum err_code code = history_convert_words(c, words, out, NULL);
-    history_converter_close(c);
+    struct bucket_converter *c = bucket_converter_open(&from, &to, t, origins);
+    enum err_code code = bucket_convert_words(c, words, out, NULL);
+    bucket_converter_close(c);
     fixture_close(&f);
     return code;
 }
 
-TEST(history_convert, a_negative_sum_keeps_its_value)
+TEST(bucket_convert, a_negative_sum_keeps_its_value)
 {
     uint64_t out[4];
     EXPECT_OK(convert(MEASURE_SUM, VALUE_INT64, 2, -3, out));
@@ -31,7 +31,7 @@ TEST(history_convert, a_negative_sum_keeps_its_value)
     EXPECT(decimal_value(DECIMAL_DOUBLE, out[2]) == -2.5 && out[3] == 0);
 }
 
-TEST(history_convert, a_value_must_fit_its_new_type)
+TEST(bucket_convert, a_value_must_fit_its_new_type)
 {
     uint64_t out[4];
     EXPECT_OK(convert(MEASURE_MIN, VALUE_INT16, 0, -32768, out));

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Steps through the buckets of a materialized view for one series at a time. One thread. */
-#ifndef TIDEMARK_SQL_RESTORE_BUCKET_WALK_H
-#define TIDEMARK_SQL_RESTORE_BUCKET_WALK_H
+#ifndef TIDEMARK_SQL_DML_BUCKETS_BUCKET_WALK_H
+#define TIDEMARK_SQL_DML_BUCKETS_BUCKET_WALK_H
 
 #include "sql/core/sql_context.h"
 #include "tsdb/rollup/rollup_compute.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Maps the measures of one bucket layout to those of another, and converts their numbers. */
-#include "tsdb/rollup/history_convert.h"
+#include "tsdb/rollup/bucket_convert.h"
 
 #include <math.h>
 
@@ -18,7 +18,7 @@ struct mapping {
     int32_t exponent;
 };
 
-struct history_converter {
+struct bucket_converter {
     const struct rollup_definition *from;
     const struct rollup_definition *to;
     const struct table *table;
@@ -30,7 +30,7 @@ struct history_converter {
 };
 
 static struct mapping map_measure(const struct rollup_definition *from,
-                                  const struct rollup_measure *wanted, struct history_origin origin)
+                                  const struct rollup_measure *wanted, struct bucket_origin origin)
 {
     size_t word = 1;
     for (size_t i = 0; origin.exists && i < from->measure_count; i++) {
@@ -44,14 +44,14 @@ static struct mapping map_measure(const struct rollup_definition *from,
     return (struct mapping){0};
 }
 
-struct history_converter *history_converter_open(const struct rollup_definition *from,
-                                                 const struct rollup_definition *to,
-                                                 const struct table *table,
-                                                 const struct history_origin *origins)
+struct bucket_converter *bucket_converter_open(const struct rollup_definition *from,
+                                               const struct rollup_definition *to,
+                                               const struct table *table,
+                                               const struct bucket_origin *origins)
 {
     CHECK(!rollup_has_states(from));
     CHECK(to->history.is_level);
-    struct history_converter *c = mem_zalloc(sizeof *c);
+    struct bucket_converter *c = mem_zalloc(sizeof *c);
     c->from = from;
     c->to = to;
     c->table = table;
@@ -61,12 +61,12 @@ struct history_converter *history_converter_open(const struct rollup_definition 
         c->mappings[i] =
             map_measure(from, m,
                         origins != NULL ? origins[table_place_of_id(table, m->column_id)]
-                                        : (struct history_origin){true, m->column_id, 0});
+                                        : (struct bucket_origin){true, m->column_id, 0});
     }
     return c;
 }
 
-void history_converter_close(struct history_converter *c)
+void bucket_converter_close(struct bucket_converter *c)
 {
     if (c != NULL) {
         mem_free(c->mappings);
@@ -75,7 +75,7 @@ void history_converter_close(struct history_converter *c)
     }
 }
 
-bool history_converter_has(const struct history_converter *c, size_t measure)
+bool bucket_converter_has(const struct bucket_converter *c, size_t measure)
 {
     CHECK(measure < c->to->measure_count);
     return c->mappings[measure].word != 0;
@@ -149,8 +149,8 @@ static bool convert_number(const struct mapping *from, const struct rollup_measu
 
 /* --- buckets and records --- */
 
-enum err_code history_convert_words(const struct history_converter *c, const uint64_t *words,
-                                    uint64_t *out, struct err *e)
+enum err_code bucket_convert_words(const struct bucket_converter *c, const uint64_t *words,
+                                   uint64_t *out, struct err *e)
 {
     *out++ = words[0];
     for (size_t i = 0; i < c->to->measure_count; i++) {
@@ -175,7 +175,7 @@ enum err_code history_convert_words(const struct history_converter *c, const uin
     return ERR_OK;
 }
 
-static void put_strings(struct history_converter *c)
+static void put_strings(struct bucket_converter *c)
 {
     struct cursor in = cursor_of(c->run.states);
     size_t word = 1;
@@ -192,7 +192,7 @@ static void put_strings(struct history_converter *c)
     }
 }
 
-static void put_head(struct history_converter *c, struct cursor *in)
+static void put_head(struct bucket_converter *c, struct cursor *in)
 {
     (void)cursor_u8(in);
     (void)cursor_u64(in);
@@ -205,8 +205,7 @@ static void put_head(struct history_converter *c, struct cursor *in)
     CHECK(!in->bad);
 }
 
-enum err_code history_convert_record(struct history_converter *c, struct bytes *record,
-                                     struct err *e)
+enum err_code bucket_convert_record(struct bucket_converter *c, struct bytes *record, struct err *e)
 {
     if (record->size == 0) {
         return ERR_OK;
@@ -219,7 +218,7 @@ enum err_code history_convert_record(struct history_converter *c, struct bytes *
     int64_t before = INT64_MIN;
     while (rollup_run_next(&c->run)) {
         bool has_rows = c->run.words[0] != 0;
-        if (has_rows && history_convert_words(c, c->run.words, c->words, e) != ERR_OK) {
+        if (has_rows && bucket_convert_words(c, c->run.words, c->words, e) != ERR_OK) {
             return ERR_RANGE;
         }
         rollup_run_put(&c->record, &before, c->run.start, has_rows ? c->words : NULL, word_count);
