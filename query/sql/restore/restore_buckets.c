@@ -40,10 +40,10 @@ static void flush(struct bucket_copy *k)
         if (restore_change_buckets(r, k->map.live, (struct rollup_change){.action = ROLLUP_LOAD},
                                    &copy)) {
             k->item->restored_count += k->pending_count;
-            restore_leave_room(r, k->map.fields.old);
+            copy_pace_leave_room(&r->pace, r->x);
             break;
         }
-        is_due = restore_await_room(r, k->map.fields.old);
+        is_due = copy_pace_await_room(&r->pace, r->x);
     }
     buf_reset(&k->body);
     k->pending_count = 0;
@@ -191,7 +191,7 @@ static void copy_some(struct bucket_copy *k, const struct tsdb_view *v, const st
         return;
     }
     const struct time_range times = {first, state->frozen - 1};
-    size_t series_max = restore_series_max(k->restorer, k->map.fields.old, PINNED_SERIES_MAX);
+    size_t series_max = copy_pace_series_max(&k->restorer->pace, PINNED_SERIES_MAX);
     struct bucket_walk live;
     struct buf key = {0};
     bucket_walk_init(&live, c, v, view, view->id);
@@ -264,6 +264,7 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
             break;
         }
         bool fits = bucket_map_init(&k.map, s, old, v->version->catalog, view);
+        copy_pace_to_live(&r->pace, r->x, r->database, k.map.fields.old);
         if (fits && is_first) {
             warn_of_expired(&k);
             raise_boundary(&k, v);

@@ -205,7 +205,7 @@ static bool commit_batch(struct restorer *r, struct row_copy *k)
             k->matcher.skips_keys = false;
             *error = (struct sql_error){0};
         } else if (!restore_lift_foreign_key(r, k->item) &&
-                   !(k->is_written && restore_await_room(r, k->old))) {
+                   !(k->is_written && copy_pace_await_room(&r->pace, r->x))) {
             return false;
         }
     }
@@ -242,7 +242,7 @@ static void count_batch(struct restorer *r, struct row_copy *k)
     k->item->present_count += k->source == &r->source ? counts[ROW_PRESENT] : 0;
     k->matcher.skips_keys = counts[ROW_PRESENT] + counts[ROW_DISPLACED] == 0;
     if (counts[ROW_MISSING] > 0) {
-        restore_leave_room(r, k->old);
+        copy_pace_leave_room(&r->pace, r->x);
     }
 }
 
@@ -279,7 +279,8 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     struct err e;
     sql_transaction_warn_of_losses(r->x->transaction);
     row_batches_init(b, s->view, old, last);
-    b->series_max = restore_series_max(r, old, b->series_max);
+    copy_pace_to_live(&r->pace, r->x, r->database, old);
+    b->series_max = copy_pace_series_max(&r->pace, b->series_max);
     while (!b->is_done && restore_source_continue(s) &&
            (row_batches_next(b, &e) == ERR_OK || restore_source_fail(s, &e))) {
         if (b->rows.count > 0 && commit_batch(r, &k)) {

@@ -177,6 +177,16 @@ static void run_locked(struct restorer *r)
     }
 }
 
+static bool go_on_waiting(void *restorer, unsigned wait_count)
+{
+    enum { LONG_WAIT_COUNT = 10 };
+    const struct restorer *r = restorer;
+    if (wait_count == LONG_WAIT_COUNT) {
+        RESTORE_NOTICE(r, "the series are near a limit; waiting until restored ones have ended");
+    }
+    return restore_source_continue(&r->source);
+}
+
 static void report(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
@@ -201,7 +211,8 @@ static void report(struct restorer *r)
 
 static void run_restore(struct sql_execution *x)
 {
-    struct restorer r = {.x = x, .tree = x->tree};
+    struct restorer r = {
+        .x = x, .tree = x->tree, .pace = {.after_pause = go_on_waiting, .owner = &r}};
     if (prepare(&r)) {
         struct sql_settings settings = *x->context->settings;
         struct sql_context old;

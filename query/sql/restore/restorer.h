@@ -15,6 +15,7 @@
 #include "sql/core/sql_strings.h"
 #include "sql/statements/sql_kept.h"
 #include "sql/tables/sql_relation_names.h"
+#include "sql/transaction/copy_pace.h"
 
 #define RESTORE_NOTICE(r, ...)                                                                     \
     sql_session_notice((r)->x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, __VA_ARGS__)
@@ -75,7 +76,7 @@ struct restorer {
     struct sql_error omission;   /* why the first table was left out */
     bool has_begun;              /* a transaction has changed something */
     bool must_restart;           /* repeating only the failed transaction cannot help */
-    unsigned wait_count;         /* for room, since there last was some */
+    struct copy_pace pace;
     uint64_t reported_ms;
 };
 
@@ -173,15 +174,6 @@ bool restore_tolerate(struct restorer *r, const char *noun, const char *name);
 /* Sends a notice every few seconds. */
 void restore_report_progress(struct restorer *r, const char *name, const char *unit, uint64_t done,
                              uint64_t total);
-
-/* --- restore_room.c. 'old' is the table whose series are being restored. --- */
-
-/* The most series that one transaction should name, up to 'count_max'. */
-size_t restore_series_max(struct restorer *r, const struct table *old, size_t count_max);
-/* Call it after a commit. Near a limit on series, it waits until restored ones have retired. */
-void restore_leave_room(struct restorer *r, const struct table *old);
-/* Call it after a refused commit. Returns true, without the error, if another try may find room. */
-bool restore_await_room(struct restorer *r, const struct table *old);
 
 /* --- restore_database.c --- */
 

@@ -126,7 +126,7 @@ static bool commit_slices(struct fill *f)
         put_hidden_step(f, cursor_blob(&in), &steps);
         if (in.size == 0 || steps.size >= SLICE_SIZE) {
             sql_relation_commit_hidden(x, &steps);
-            copy_pace_wait(&f->pace, x);
+            copy_pace_leave_room(&f->pace, x);
         }
     }
     buf_deinit(&steps);
@@ -197,7 +197,7 @@ static bool copy_rows(struct fill *f, struct sql_select *rows)
         if (f->removed == NULL && sql_query_reads_replacing(query)) {
             sql_transaction_fix_snapshot(x->transaction);
         }
-        f->pace = copy_pace_of(x, f->removed, f->added);
+        f->pace = copy_pace_to_hidden(x, f->removed, f->added);
         f->slice_rows = f->slice_rows != 0 ? f->slice_rows : f->pace.slice_series;
         f->writer = sql_row_writer_open(c, x->transaction, &targets);
         sql_row_writer_divert(f->writer, take_request, f);

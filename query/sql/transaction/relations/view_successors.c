@@ -265,7 +265,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
         }
         if (body.size >= LOAD_SIZE || (count > 0 && (done || count == pace->slice_series))) {
             view_successors_load(s->x, s->removed, hidden, &body);
-            copy_pace_wait(pace, s->x);
+            copy_pace_leave_room(pace, s->x);
             count = 0;
         }
     }
