@@ -12,6 +12,9 @@
 
 #define WORD_RANGE ((extended_integer)1 << 64)
 
+/* A level begins with MIN and MAX of the time. */
+enum { WORD_EARLIEST = 1, WORD_LATEST = 3 };
+
 struct mapping {
     size_t word; /* the first word in an old bucket; 0: there is none */
     enum value_type type;
@@ -23,19 +26,23 @@ struct bucket_converter {
     const struct rollup_definition *to;
     const struct table *table;
     struct mapping *mappings; /* for each measure of 'to' */
+    int64_t time_factor;
     struct buf record;
     struct rollup_run run;
-    uint64_t words[ROLLUP_WORDS_MAX];
-    struct bytes strings[ROLLUP_WORDS_MAX]; /* of the old bucket, by the first word of a measure */
+    uint64_t words[ROLLUP_WORDS_MAX]; /* this and 'strings' are of the new bucket */
+    struct buf strings;
+    struct bytes old_strings[ROLLUP_WORDS_MAX]; /* by the first word of a measure */
 };
 
-static struct mapping map_measure(const struct rollup_definition *from,
+/* A level also takes a FIRST or LAST that counts nulls, wherever that has a value. */
+static struct mapping map_measure(const struct bucket_converter *c,
                                   const struct rollup_measure *wanted, struct bucket_origin origin)
 {
     size_t word = 1;
-    for (size_t i = 0; origin.exists && i < from->measure_count; i++) {
-        const struct rollup_measure *m = &from->measures[i];
-        if (m->column_id == origin.column_id && m->function == wanted->function) {
+    for (size_t i = 0; origin.exists && i < c->from->measure_count; i++) {
+        const struct rollup_measure *m = &c->from->measures[i];
+        if (m->column_id == origin.column_id && m->function == wanted->function &&
+            (m->with_nulls == wanted->with_nulls || c->to->history.is_level)) {
             CHECK(value_is_long(m->type) == value_is_long(wanted->type));
             return (struct mapping){word, m->type, origin.exponent};
         }
@@ -49,17 +56,20 @@ struct bucket_converter *bucket_converter_open(const struct rollup_definition *f
                                                const struct table *table,
                                                const struct bucket_origin *origins)
 {
-    CHECK(!rollup_has_states(from));
-    CHECK(to->history.is_level);
+    CHECK(from->states.signature == to->states.signature);
     struct bucket_converter *c = mem_zalloc(sizeof *c);
     c->from = from;
     c->to = to;
     c->table = table;
-    c->mappings = mem_array(to->measure_count, sizeof *c->mappings);
-    for (size_t i = 0; i < to->measure_count; i++) {
+    c->time_factor = 1;
+    for (int32_t i = 0; origins != NULL && i < origins[0].exponent; i++) {
+        c->time_factor *= 10;
+    }
+    c->mappings = mem_array(to->measure_count + 1, sizeof *c->mappings);
+    for (size_t i = 0; i < to->measure_count && !rollup_has_states(to); i++) {
         const struct rollup_measure *m = &to->measures[i];
         c->mappings[i] =
-            map_measure(from, m,
+            map_measure(c, m,
                         origins != NULL ? origins[table_place_of_id(table, m->column_id)]
                                         : (struct bucket_origin){true, m->column_id, 0});
     }
@@ -71,6 +81,7 @@ void bucket_converter_close(struct bucket_converter *c)
     if (c != NULL) {
         mem_free(c->mappings);
         buf_deinit(&c->record);
+        buf_deinit(&c->strings);
         mem_free(c);
     }
 }
@@ -78,7 +89,7 @@ void bucket_converter_close(struct bucket_converter *c)
 bool bucket_converter_has(const struct bucket_converter *c, size_t measure)
 {
     CHECK(measure < c->to->measure_count);
-    return c->mappings[measure].word != 0;
+    return rollup_has_states(c->to) || c->mappings[measure].word != 0;
 }
 
 /* --- numbers. A sum of integers has two words, with the low word first. --- */
@@ -149,54 +160,97 @@ static bool convert_number(const struct mapping *from, const struct rollup_measu
 
 /* --- buckets and records --- */
 
-enum err_code bucket_convert_words(const struct bucket_converter *c, const uint64_t *words,
-                                   uint64_t *out, struct err *e)
+int64_t bucket_convert_time(const struct bucket_converter *c, int64_t time)
 {
-    *out++ = words[0];
-    for (size_t i = 0; i < c->to->measure_count; i++) {
-        const struct rollup_measure *m = &c->to->measures[i];
-        const struct mapping *from = &c->mappings[i];
-        size_t count = rollup_measure_word_count(m);
-        /* A level has no FIRST or LAST that is a null. */
-        bool has_value = from->word != 0 && (rollup_measure_is_end(m) ? words[from->word] == 1
-                                                                      : words[from->word] > 0);
-        for (size_t k = 0; k < count; k++) {
-            out[k] = has_value ? words[from->word + k] : 0;
+    int64_t product = 0;
+    if (__builtin_mul_overflow(time, c->time_factor, &product)) {
+        return time < 0 ? INT64_MIN : INT64_MAX;
+    }
+    return product;
+}
+
+static void split_strings(struct bucket_converter *c, const struct bucket_words *old)
+{
+    struct cursor in = cursor_of(old->strings);
+    for (size_t i = 0, word = 1; i < c->from->measure_count; i++) {
+        c->old_strings[word] = rollup_take_string(&c->from->measures[i], old->words + word, &in);
+        word += rollup_measure_word_count(&c->from->measures[i]);
+    }
+    CHECK(!in.bad);
+    CHECK(in.size == 0);
+}
+
+static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t *words,
+                            uint64_t *out)
+{
+    const struct rollup_measure *m = &c->to->measures[i];
+    const struct mapping *from = &c->mappings[i];
+    size_t size = rollup_measure_word_count(m) * sizeof *out;
+    bool is_null = rollup_measure_is_end(m) && words[from->word] != 1;
+    if (from->word == 0 || words[from->word] == 0 || (is_null && !m->with_nulls)) {
+        memset(out, 0, size);
+        return true;
+    }
+    memcpy(out, words + from->word, size);
+    buf_put_bytes(&c->strings, c->old_strings[from->word]);
+    if (rollup_measure_is_end(m)) {
+        out[2] *= (uint64_t)c->time_factor;
+    }
+    return m->function == MEASURE_COUNT || value_is_long(m->type) ||
+           convert_number(from, m, out + 1);
+}
+
+/* The first() and last() of a user's view tell a level the times of the first and the last row. */
+static void take_times(struct bucket_converter *c, const struct bucket_words *old)
+{
+    const uint64_t *at = old->words + 1;
+    for (size_t i = 0; i < c->from->measure_count; i++) {
+        const struct rollup_measure *m = &c->from->measures[i];
+        if (m->with_nulls && at[0] != 0) {
+            uint64_t *time =
+                c->words + (m->function == MEASURE_FIRST ? WORD_EARLIEST : WORD_LATEST);
+            time[0] = 1; /* fewer than the rows, by which a read knows an adopted bucket */
+            time[1] = ((uint64_t)old->start + at[2]) * (uint64_t)c->time_factor;
         }
-        if (has_value && !value_is_long(m->type) && !convert_number(from, m, out + 1)) {
+        at += rollup_measure_word_count(m);
+    }
+}
+
+enum err_code bucket_convert(struct bucket_converter *c, struct bucket_words *b, struct err *e)
+{
+    const struct bucket_words old = *b;
+    b->start = bucket_convert_time(c, old.start);
+    if (old.words == NULL || rollup_has_states(c->to)) {
+        return ERR_OK;
+    }
+    split_strings(c, &old);
+    buf_reset(&c->strings);
+    c->words[0] = old.words[0];
+    for (size_t i = 0, word = 1; i < c->to->measure_count; i++) {
+        const struct rollup_measure *m = &c->to->measures[i];
+        if (!convert_measure(c, i, old.words, c->words + word)) {
             return err_set(
                 e, ERR_RANGE,
                 "the history of column \"%.63s\" has a value that its new type cannot hold: choose "
-                "a wider type, or leave the column out with KEEP ... EXCEPT",
-                c->table->columns[table_place_of_id(c->table, m->column_id)].name);
+                "a wider type%s",
+                c->table->columns[table_place_of_id(c->table, m->column_id)].name,
+                c->to->history.is_level ? ", or leave the column out with KEEP ... EXCEPT" : "");
         }
-        out += count;
+        word += rollup_measure_word_count(m);
     }
+    if (c->to->history.is_level && !c->from->history.is_level) {
+        take_times(c, &old);
+    }
+    b->words = c->words;
+    b->strings = buf_bytes(&c->strings);
     return ERR_OK;
-}
-
-static void put_strings(struct bucket_converter *c)
-{
-    struct cursor in = cursor_of(c->run.states);
-    size_t word = 1;
-    for (size_t i = 0; i < c->from->measure_count; i++) {
-        if (rollup_measure_has_string(&c->from->measures[i])) {
-            c->strings[word] = cursor_take(&in, c->run.words[word + 1]);
-        }
-        word += rollup_measure_word_count(&c->from->measures[i]);
-    }
-    for (size_t i = 0; i < c->to->measure_count; i++) {
-        if (rollup_measure_has_string(&c->to->measures[i])) {
-            buf_put_bytes(&c->record, c->strings[c->mappings[i].word]);
-        }
-    }
 }
 
 static void put_head(struct bucket_converter *c, struct cursor *in)
 {
     (void)cursor_u8(in);
     (void)cursor_u64(in);
-    rollup_record_begin(&c->record, c->to, (int64_t)cursor_u64(in));
+    rollup_record_begin(&c->record, c->to, bucket_convert_time(c, (int64_t)cursor_u64(in)));
     uint64_t tag_count = cursor_varint(in);
     buf_put_varint(&c->record, tag_count);
     for (uint64_t i = 0; i < 2 * tag_count; i++) {
@@ -217,14 +271,15 @@ enum err_code bucket_convert_record(struct bucket_converter *c, struct bytes *re
     size_t word_count = rollup_word_count(c->to);
     int64_t before = INT64_MIN;
     while (rollup_run_next(&c->run)) {
-        bool has_rows = c->run.words[0] != 0;
-        if (has_rows && bucket_convert_words(c, c->run.words, c->words, e) != ERR_OK) {
+        struct bucket_words b = {.start = c->run.start};
+        if (c->run.words[0] != 0) {
+            b = (struct bucket_words){b.start, c->run.words, c->run.states};
+        }
+        if (bucket_convert(c, &b, e) != ERR_OK) {
             return ERR_RANGE;
         }
-        rollup_run_put(&c->record, &before, c->run.start, has_rows ? c->words : NULL, word_count);
-        if (has_rows) {
-            put_strings(c);
-        }
+        rollup_run_put(&c->record, &before, b.start, b.words, word_count);
+        buf_put_bytes(&c->record, b.strings);
     }
     CHECK(!c->run.in.bad);
     *record = buf_bytes(&c->record);

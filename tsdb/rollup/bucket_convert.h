@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Converts buckets to the measures of a level of history. A rewrite needs that for new types, an
- * export for the order in which a new table has its measures, and LOAD HISTORY for the buckets of
- * another view. One thread at a time. */
+/* Converts buckets to the measures of another materialized view or level of history. A rewrite and
+ * RESTORE need that for new types, an export for the order in which a new table has its measures,
+ * and LOAD HISTORY for the buckets of a user's view. The buckets of a state view are opaque, and stay
+ * as they are. One thread at a time. */
 #ifndef TIDEMARK_TSDB_ROLLUP_BUCKET_CONVERT_H
 #define TIDEMARK_TSDB_ROLLUP_BUCKET_CONVERT_H
 
 #include "tsdb/rollup/rollup_words.h"
 
-/* Where a column of the level's table gets its history. */
+/* Where a column of the new table gets its measures. The exponent of the time also scales the starts of the buckets, and is not negative. */
 struct bucket_origin {
     bool exists;
     uint32_t column_id; /* in the table of the old buckets */
@@ -26,11 +27,14 @@ void bucket_converter_close(struct bucket_converter *c); /* NULL is fine */
 
 /* Whether the old buckets have the measure of 'to' at that position. Otherwise it is empty. */
 bool bucket_converter_has(const struct bucket_converter *c, size_t measure);
-/* Converts the words of one bucket. ERR_RANGE: a number does not fit its new type. */
-MUST_CHECK enum err_code bucket_convert_words(const struct bucket_converter *c,
-                                              const uint64_t *words, uint64_t *out, struct err *e);
+/* Converts a time, and saturates on overflow. */
+int64_t bucket_convert_time(const struct bucket_converter *c, int64_t time);
+/* Replaces a bucket by one that is valid until the next call. ERR_RANGE: a number does not fit its
+ * new type. */
+MUST_CHECK enum err_code bucket_convert(struct bucket_converter *c, struct bucket_words *b,
+                                        struct err *e);
 /* Replaces a valid record (rollup_export.h) by one that is valid until the next call. Fails like
- * bucket_convert_words(). */
+ * bucket_convert(). */
 MUST_CHECK enum err_code bucket_convert_record(struct bucket_converter *c, struct bytes *record,
                                                struct err *e);
 

@@ -264,11 +264,18 @@ const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i)
     return c->words;
 }
 
+struct bucket_words rollup_compute_bucket(struct rollup_compute *c, size_t i)
+{
+    const uint64_t *words = rollup_compute_words(c, i);
+    return (struct bucket_words){rollup_compute_start(c, i), words,
+                                 c->engine != NULL ? c->states[i].states : buf_bytes(&c->strings)};
+}
+
 void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before)
 {
-    rollup_run_put(run, before, rollup_compute_start(c, i), rollup_compute_words(c, i),
-                   c->word_count);
-    buf_put_bytes(run, c->engine != NULL ? c->states[i].states : buf_bytes(&c->strings));
+    struct bucket_words b = rollup_compute_bucket(c, i);
+    rollup_run_put(run, before, b.start, b.words, c->word_count);
+    buf_put_bytes(run, b.strings);
 }
 
 struct bytes rollup_compute_strings(const struct rollup_compute *c)

@@ -7,6 +7,7 @@
 #include "tsdb/rollup/rollup_marks.h"
 #include "tsdb/rollup/rollup_stored.h"
 
+struct bucket_words;
 struct rollup_compute;
 
 /* A request to compute the buckets of a state view over the combined rows of some series. */
@@ -62,6 +63,8 @@ const uint64_t *rollup_compute_words(struct rollup_compute *c, size_t i);
 /* The strings that belong to the words of the last call, one after the other. */
 struct bytes rollup_compute_strings(const struct rollup_compute *c);
 
+/* All of bucket i, which is valid like its words. */
+struct bucket_words rollup_compute_bucket(struct rollup_compute *c, size_t i);
 /* Appends bucket i to a run (rollup_words.h). */
 void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before);
 /* In the units of series_reader_work(). */

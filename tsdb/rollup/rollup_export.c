@@ -10,7 +10,7 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_words.h"
 
-enum { FORMAT = 1, RECORD_SIZE = 16 * LIMIT_KIB };
+enum { FORMAT = 1 };
 
 struct rollup_export {
     const struct tsdb_view *tsdb_view;
@@ -27,7 +27,6 @@ struct rollup_export {
     uint64_t omitted_count;
     struct err omission; /* why the first bucket was left out */
     struct buf record;
-    struct rollup_tag_source tags[LIMIT_TAGS_MAX];
 };
 
 /* Hashes the bucket layout of a view. It omits ids, which differ between clusters, and names, which
@@ -89,9 +88,18 @@ void rollup_record_put_tags(struct buf *record, struct bytes stored,
     buf_deinit(&text);
 }
 
+void rollup_record_put_own_tags(struct buf *record, struct bytes stored, const struct table *t)
+{
+    struct rollup_tag_source tags[LIMIT_TAGS_MAX] = {{0}};
+    for (size_t i = 0; i < t->tag_count; i++) {
+        tags[i] = (struct rollup_tag_source){t->tags[i].name, &t->tags[i], NULL};
+    }
+    rollup_record_put_tags(record, stored, tags, t->tag_count);
+}
+
 void rollup_record_put_buckets(struct buf *record, struct rollup_compute *computed, size_t *given)
 {
-    size_t size_max = record->size + RECORD_SIZE;
+    size_t size_max = record->size + ROLLUP_RECORD_SIZE;
     int64_t before = INT64_MIN;
     for (; *given < rollup_compute_count(computed) && record->size < size_max; (*given)++) {
         rollup_compute_put(computed, *given, record, &before);
@@ -123,9 +131,6 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
     x->compute = rollup_compute_open(v, view, view->id, engine);
     x->cursor = series_cursor_open(v, x->source, series_all());
     x->reached = INT64_MAX;
-    for (size_t i = 0; i < x->source->tag_count; i++) {
-        x->tags[i] = (struct rollup_tag_source){x->source->tags[i].name, &x->source->tags[i], NULL};
-    }
     return x;
 }
 
@@ -142,8 +147,7 @@ void rollup_export_close(struct rollup_export *x)
 static void begin_record(struct rollup_export *x)
 {
     rollup_record_begin(&x->record, &x->view->declared.rollup, x->frozen);
-    rollup_record_put_tags(&x->record, series_tags(x->series, x->tsdb_view->index), x->tags,
-                           x->source->tag_count);
+    rollup_record_put_own_tags(&x->record, series_tags(x->series, x->tsdb_view->index), x->source);
     x->has_told_frozen = true;
 }
 

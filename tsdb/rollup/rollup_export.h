@@ -13,6 +13,8 @@
 
 #include "tsdb/rollup/rollup_compute.h"
 
+enum { ROLLUP_RECORD_SIZE = 16 * LIMIT_KIB }; /* a record ends after so many bytes of buckets */
+
 struct rollup_export;
 
 /* 'v' must outlive the export, and 'view' must belong to its catalog. The buckets before 'first'
@@ -44,6 +46,8 @@ void rollup_record_begin(struct buf *record, const struct rollup_definition *d, 
 /* Appends the tags of a record. 'stored' holds the series' encoded tags. */
 void rollup_record_put_tags(struct buf *record, struct bytes stored,
                             const struct rollup_tag_source *tags, size_t tag_count);
+/* The same for a series that keeps all tags of its table 't'. */
+void rollup_record_put_own_tags(struct buf *record, struct bytes stored, const struct table *t);
 /* Appends as many computed buckets as fit in one record, starting at *given. Advances *given. */
 void rollup_record_put_buckets(struct buf *record, struct rollup_compute *computed, size_t *given);
 /* Replaces rollup_record_put_buckets() in a record that carries only the frozen boundary. */

@@ -3,6 +3,8 @@
  * runs of buckets. */
 #include "tsdb/rollup/rollup_words.h"
 
+#include <math.h>
+
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/utf8.h"
@@ -86,6 +88,42 @@ void rollup_state_complete(const struct aggregate *a, const struct rows *rows,
     }
 }
 
+/* A sum of reals depends on how its rows are divided into blocks. */
+static const double SUM_TOLERANCE = 1e-9;
+
+static bool are_close(uint64_t a, uint64_t b)
+{
+    double x = 0;
+    double y = 0;
+    memcpy(&x, &a, sizeof x);
+    memcpy(&y, &b, sizeof y);
+    return (isnan(x) && isnan(y)) || (isfinite(x - y) && fabs(x - y) <= SUM_TOLERANCE * fabs(x));
+}
+
+static bool are_equal(const struct rollup_definition *d, const uint64_t *a, const uint64_t *b)
+{
+    if (rollup_has_states(d)) {
+        return memcmp(a, b, rollup_word_count(d) * sizeof *a) == 0;
+    }
+    bool is_equal = *a++ == *b++;
+    for (size_t i = 0; i < d->measure_count && is_equal; i++) {
+        const struct rollup_measure *m = &d->measures[i];
+        bool adds_reals =
+            m->function == MEASURE_DROPS || (m->function == MEASURE_SUM && value_is_real(m->type));
+        for (size_t k = 0; k < rollup_measure_word_count(m); k++, a++, b++) {
+            is_equal &= *a == *b || (adds_reals && k == 1 && are_close(*a, *b));
+        }
+    }
+    return is_equal;
+}
+
+bool rollup_buckets_match(const struct rollup_definition *d, struct bucket_words a,
+                          struct bucket_words b)
+{
+    return a.start == b.start && are_equal(d, a.words, b.words) &&
+           bytes_equal(a.strings, b.strings);
+}
+
 /* --- runs --- */
 
 void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint64_t *words,
@@ -98,6 +136,13 @@ void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint6
     for (size_t i = 1; words != NULL && i < word_count; i++) {
         buf_put_varint(run, (words[i] << 1) ^ (0 - (words[i] >> 63)));
     }
+}
+
+struct bytes rollup_take_string(const struct rollup_measure *m, const uint64_t *words,
+                                struct cursor *strings)
+{
+    return rollup_measure_has_string(m) && words[1] > 0 ? cursor_take(strings, words[1])
+                                                        : (struct bytes){0};
 }
 
 void rollup_run_begin(struct rollup_run *r, const struct rollup_definition *d, struct bytes run)

@@ -34,6 +34,21 @@ void rollup_state_complete(const struct aggregate *a, const struct rows *rows,
 void rollup_run_put(struct buf *run, int64_t *before, int64_t start, const uint64_t *words,
                     size_t word_count);
 
+/* One bucket on its way from a view to another. It borrows its content. */
+struct bucket_words {
+    int64_t start;
+    const uint64_t *words; /* the first counts the rows; NULL: the bucket is removed */
+    struct bytes strings;  /* or the states */
+};
+
+/* Whether two buckets with rows are equal, apart from the rounding of sums of reals. */
+bool rollup_buckets_match(const struct rollup_definition *d, struct bucket_words a,
+                          struct bucket_words b);
+/* Takes the string of a measure, whose words are at 'words', from the rest of a bucket's strings. It
+ * is empty for a measure without one. */
+struct bytes rollup_take_string(const struct rollup_measure *m, const uint64_t *words,
+                                struct cursor *strings);
+
 struct rollup_run {
     const struct rollup_definition *definition;
     size_t word_count;

@@ -16,7 +16,9 @@ static enum err_code convert(enum measure_function function, enum value_type to_
     const struct bucket_origin origins[5] = {[1] = {true, 7, exponent}};
     const uint64_t words[] = {1, 1, (uint64_t)value, value < 0 ? UINT64_MAX : 0};
     struct bucket_converter *c = bucket_converter_open(&from, &to, t, origins);
-    enum err_code code = bucket_convert_words(c, words, out, NULL);
+    struct bucket_words b = {.words = words};
+    enum err_code code = bucket_convert(c, &b, NULL);
+    memcpy(out, b.words, sizeof words);
     bucket_converter_close(c);
     fixture_close(&f);
     return code;

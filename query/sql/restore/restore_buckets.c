@@ -5,6 +5,7 @@
  * then loaded, unless the live one counts at least as many rows. Buckets are never added up, so a
  * restored row counts once. */
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_copy.h"
 #include "sql/restore/bucket_map.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/ended/series_cursor.h"
@@ -13,9 +14,9 @@
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 
-enum { RECORD_SIZE = 16 * LIMIT_KIB, LOAD_SIZE = 256 * LIMIT_KIB, PINNED_SERIES_MAX = 1024 };
+enum { LOAD_SIZE = 256 * LIMIT_KIB, PINNED_SERIES_MAX = 1024 };
 
-struct bucket_copy {
+struct view_restore {
     struct restorer *restorer;
     const struct restore_source *source;
     struct restore_item *item;
@@ -25,42 +26,25 @@ struct bucket_copy {
     const struct series *series; /* the next old one; NULL at the end */
     uint64_t series_count;
     struct bucket_walk old_buckets;
-    struct buf record;
-    struct buf body;
-    uint64_t pending_count; /* buckets in 'record' and 'body' */
 };
 
-static void flush(struct bucket_copy *k)
+static void commit_load(const struct bucket_writer *w, struct bytes change)
 {
-    struct restorer *r = k->restorer;
-    bool is_due = k->body.size > 0 && !sql_failed(r->x->context);
-    while (is_due) {
-        struct buf copy = {0};
-        buf_put_bytes(&copy, buf_bytes(&k->body));
-        if (restore_change_buckets(r, k->map.live, (struct rollup_change){.action = ROLLUP_LOAD},
-                                   &copy)) {
-            k->item->restored_count += k->pending_count;
-            copy_pace_leave_room(&r->pace, r->x);
-            break;
-        }
-        is_due = copy_pace_await_room(&r->pace, r->x);
-    }
-    buf_reset(&k->body);
-    k->pending_count = 0;
+    const struct view_restore *k = w->owner;
+    (void)restore_commit_buckets(k->restorer, w->view, change);
 }
 
-static void end_record(struct bucket_copy *k)
+static struct bucket_writer writer_of(const struct view_restore *k)
 {
-    if (k->record.size > 0) {
-        rollup_change_put_record(&k->body, buf_bytes(&k->record));
-        buf_reset(&k->record);
-    }
-    if (k->body.size >= LOAD_SIZE) {
-        flush(k);
-    }
+    return (struct bucket_writer){.x = k->restorer->x,
+                                  .view = k->map.live,
+                                  .commit = commit_load,
+                                  .owner = k,
+                                  .pace = &k->restorer->pace,
+                                  .change_size = LOAD_SIZE};
 }
 
-static struct bytes tags_of(const struct bucket_copy *k)
+static struct bytes tags_of(const struct view_restore *k)
 {
     return series_tags(k->series, k->source->view->index);
 }
@@ -69,7 +53,7 @@ static struct bytes tags_of(const struct bucket_copy *k)
 
 /* Returns the end of the buckets whose rows or finer buckets the source has, but the live state
  * cannot hold. */
-static int64_t expired_end(const struct bucket_copy *k, const struct tsdb_view *v, bool is_same)
+static int64_t expired_end(const struct view_restore *k, const struct tsdb_view *v, bool is_same)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, k->map.live->id);
     const struct table *input = catalog_table_of_id(v->version->catalog, rollup_input_id(s));
@@ -85,13 +69,12 @@ static int64_t expired_end(const struct bucket_copy *k, const struct tsdb_view *
     return end < ended ? end : ended;
 }
 
-static void freeze_stored(struct bucket_copy *k, int64_t end)
+static void freeze_stored(struct view_restore *k, int64_t end)
 {
     struct restorer *r = k->restorer;
     if (sql_await_buckets(r->x, k->map.live, end - 1)) {
         (void)restore_change_buckets(
-            r, k->map.live, (struct rollup_change){.action = ROLLUP_FREEZE, .last = end - 1},
-            &k->body);
+            r, k->map.live, (struct rollup_change){.action = ROLLUP_FREEZE, .last = end - 1});
     } else if (!restore_tolerate(r, "the buckets of expired rows in", k->item->name)) {
         sql_fail(r->x->context, SQLSTATE_SERIALIZATION_FAILURE,
                  "old buckets of \"%s\" have changed meanwhile", k->item->name);
@@ -99,7 +82,7 @@ static void freeze_stored(struct bucket_copy *k, int64_t end)
 }
 
 /* A record without a bucket creates no series, but its tags must be valid. */
-static void put_boundary(struct bucket_copy *k, int64_t frozen)
+static void load_boundary(struct view_restore *k, int64_t frozen)
 {
     const struct rollup_definition *d = &k->map.live->declared.rollup;
     const struct table *t = k->map.fields.live;
@@ -110,13 +93,17 @@ static void put_boundary(struct bucket_copy *k, int64_t frozen)
         texts[i] = bytes_str(type == VALUE_BOOL ? "false" : (type == VALUE_BYTES ? "\\x00" : "0"));
         tags[i] = (struct rollup_tag_source){t->tags[i].name, NULL, &texts[i]};
     }
-    rollup_record_begin(&k->record, d, frozen);
-    rollup_record_put_tags(&k->record, (struct bytes){0}, tags, t->tag_count);
-    rollup_record_put_no_bucket(&k->record, d, INT64_MAX);
+    struct bucket_writer w = writer_of(k);
+    struct buf *record = bucket_writer_begin_series(&w, frozen);
+    rollup_record_put_tags(record, (struct bytes){0}, tags, t->tag_count);
+    bucket_writer_put(
+        &w, (struct bucket_words){.start = rollup_round_down(
+                                      &(struct bucket_scale){d->width, d->origin}, INT64_MAX)});
+    bucket_writer_end(&w);
 }
 
 /* An unfinished RECOMPUTE FROZEN would overwrite the loaded buckets. */
-static void await_recomputation(struct bucket_copy *k, const struct tsdb_view *v)
+static void await_recomputation(struct view_restore *k, const struct tsdb_view *v)
 {
     const struct rollup_state *s = rollups_find(v->version->rollups, k->map.live->id);
     if (s->frozen > INT64_MIN && !rollup_can_freeze(s, s->frozen - 1) &&
@@ -127,15 +114,14 @@ static void await_recomputation(struct bucket_copy *k, const struct tsdb_view *v
 
 /* A new view takes the old boundary by a load, which discards what it has computed before that. A
  * view that has survived keeps its buckets. */
-static void raise_boundary(struct bucket_copy *k, const struct tsdb_view *v)
+static void raise_boundary(struct view_restore *k, const struct tsdb_view *v)
 {
     bool is_same = restore_is_same(k->restorer, k->old, k->map.live);
     int64_t frozen = rollup_frozen_in(v, k->map.live);
-    int64_t old_frozen = bucket_map_live_time(&k->map, rollup_frozen_in(k->source->view, k->old));
+    int64_t old_frozen =
+        bucket_convert_time(k->map.converter, rollup_frozen_in(k->source->view, k->old));
     if (!is_same && frozen < old_frozen) {
-        put_boundary(k, old_frozen);
-        end_record(k);
-        flush(k);
+        load_boundary(k, old_frozen);
         frozen = old_frozen;
     }
     int64_t lowest = frozen < old_frozen ? frozen : old_frozen;
@@ -149,39 +135,22 @@ static void raise_boundary(struct bucket_copy *k, const struct tsdb_view *v)
 
 /* --- the buckets --- */
 
-static void copy_series(struct bucket_copy *k, struct bucket_walk *live, struct time_range times)
+static void copy_series(struct view_restore *k, struct bucket_copy *copy, const struct series *live,
+                        struct time_range times)
 {
-    struct bucket_walk *old = &k->old_buckets;
-    int64_t before = INT64_MIN;
-    bucket_walk_begin(old, k->series,
+    bucket_walk_begin(&copy->own, live, times);
+    bucket_walk_begin(copy->source, k->series,
                       (struct time_range){bucket_map_old_time(&k->map, times.first),
                                           bucket_map_old_time(&k->map, times.last)});
-    for (int64_t time = bucket_walk_seek(old, INT64_MIN); time != BUCKET_WALK_END;
-         time = bucket_walk_seek(old, time + 1)) {
-        int64_t start = bucket_map_live_time(&k->map, time);
-        if (bucket_walk_seek(live, start) == start &&
-            bucket_walk_words(live)[0] >= bucket_walk_words(old)[0]) {
-            k->item->present_count += k->old == k->item->old ? 1 : 0;
-            continue;
-        }
-        if (live->failure.code != ERR_OK || sql_failed(k->restorer->x->context)) {
-            return;
-        }
-        if (k->record.size == 0) {
-            bucket_map_begin_record(&k->map, tags_of(k), times.last + 1, &k->record);
-            before = INT64_MIN;
-        }
-        bucket_map_put(&k->map, old, &k->record, &before);
-        k->pending_count++;
-        if (k->record.size >= RECORD_SIZE) {
-            end_record(k);
-        }
-    }
-    end_record(k);
+    bucket_map_put_tags(&k->map, tags_of(k),
+                        bucket_writer_begin_series(&copy->writer, times.last + 1));
+    bucket_copy_series(copy);
+    (void)(copy->source->failure.code == ERR_OK ||
+           restore_source_fail(k->source, &copy->source->failure));
 }
 
 /* Compares some series with one state, which is pinned for only that long. */
-static void copy_some(struct bucket_copy *k, const struct tsdb_view *v, const struct table *view)
+static void copy_some(struct view_restore *k, const struct tsdb_view *v, const struct table *view)
 {
     struct sql_context *c = k->restorer->x->context;
     const struct rollup_state *state = rollups_find(v->version->rollups, view->id);
@@ -192,31 +161,33 @@ static void copy_some(struct bucket_copy *k, const struct tsdb_view *v, const st
     }
     const struct time_range times = {first, state->frozen - 1};
     size_t series_max = copy_pace_series_max(&k->restorer->pace, PINNED_SERIES_MAX);
-    struct bucket_walk live;
+    struct bucket_copy copy = {.source = &k->old_buckets,
+                               .converter = k->map.converter,
+                               .merge = {.rule = BUCKET_MERGE_WHOLE},
+                               .writer = writer_of(k)};
     struct buf key = {0};
-    bucket_walk_init(&live, c, v, view, view->id);
+    bucket_walk_init(&copy.own, c, v, view, view->id);
     for (size_t i = 0; i < series_max && k->series != NULL && restore_source_continue(k->source);
          i++) {
         const struct series *s = NULL;
         field_map_key(&k->map.fields, tags_of(k), &key);
-        if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &live.failure) == ERR_OK) {
-            bucket_walk_begin(&live, s, times);
-            copy_series(k, &live, times);
+        struct err e;
+        if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &e) == ERR_OK ||
+            sql_fail_with(c, &e)) {
+            copy_series(k, &copy, s, times);
         }
-        (void)(live.failure.code == ERR_OK || sql_fail_with(c, &live.failure));
-        (void)(k->old_buckets.failure.code == ERR_OK ||
-               restore_source_fail(k->source, &k->old_buckets.failure));
         k->series = series_cursor_next(k->cursor);
         restore_report_progress(k->restorer, view->name, "series", ++k->series_count,
                                 series_set_total(k->map.fields.old->series));
     }
-    flush(k);
-    bucket_walk_deinit(&live);
+    bucket_copy_end(&copy);
+    k->item->restored_count += copy.writer.loaded_count;
+    k->item->present_count += k->old == k->item->old ? copy.present_count : 0;
     buf_deinit(&key);
 }
 
 /* Warns if the old level has a bucket before the cutoff of the live one. */
-static void warn_of_expired(struct bucket_copy *k)
+static void warn_of_expired(struct view_restore *k)
 {
     const struct table *live = k->map.live;
     if (!table_is_history(live) || live->time_floor == INT64_MIN) {
@@ -251,7 +222,7 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
 {
     struct restorer *r = s->restorer;
     struct sql_context *c = r->x->context;
-    struct bucket_copy k = {.restorer = r, .source = s, .item = item, .old = old};
+    struct view_restore k = {.restorer = r, .source = s, .item = item, .old = old};
     k.cursor = series_cursor_open(
         s->view, catalog_table_of_id(s->catalog, old->declared.rollup.source_id), series_all());
     k.series = series_cursor_next(k.cursor);
@@ -278,7 +249,5 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
     struct err e;
     bucket_walk_deinit(&k.old_buckets);
     (void)(series_cursor_close(k.cursor, ERR_OK, &e) == ERR_OK || restore_source_fail(s, &e));
-    buf_deinit(&k.record);
-    buf_deinit(&k.body);
     return !sql_failed(c);
 }

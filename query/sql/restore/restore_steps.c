@@ -116,12 +116,18 @@ static void change_buckets(struct restorer *r, void *step)
     (void)sql_transaction_change_buckets(r->x->transaction, r->x->context, s->view, &copy);
 }
 
-bool restore_change_buckets(struct restorer *r, const struct table *view,
-                            struct rollup_change change, struct buf *body)
+bool restore_commit_buckets(struct restorer *r, const struct table *view, struct bytes change)
 {
-    sql_put_bucket_change(body, view, change);
-    bool is_done = restore_step(r, change_buckets, &(struct bucket_step){view, buf_bytes(body)});
-    buf_deinit(body);
+    return restore_step(r, change_buckets, &(struct bucket_step){view, change});
+}
+
+bool restore_change_buckets(struct restorer *r, const struct table *view,
+                            struct rollup_change change)
+{
+    struct buf body = {0};
+    sql_put_bucket_change(&body, view, change);
+    bool is_done = restore_commit_buckets(r, view, buf_bytes(&body));
+    buf_deinit(&body);
     return is_done;
 }
 

@@ -2,7 +2,6 @@
 /* Unfreezes the buckets whose rows are back (rule R19). The proof is that each of them equals what
  * its rows give, so unfreezing changes no result. */
 #include <inttypes.h>
-#include <math.h>
 
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/bucket_walk.h"
@@ -11,35 +10,6 @@
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
-
-/* A sum of reals depends on how its rows are divided into blocks. */
-static const double SUM_TOLERANCE = 1e-9;
-
-static bool are_close(uint64_t a, uint64_t b)
-{
-    double x = 0;
-    double y = 0;
-    memcpy(&x, &a, sizeof x);
-    memcpy(&y, &b, sizeof y);
-    return (isnan(x) && isnan(y)) || (isfinite(x - y) && fabs(x - y) <= SUM_TOLERANCE * fabs(x));
-}
-
-static bool are_equal(const struct rollup_definition *d, const uint64_t *a, const uint64_t *b)
-{
-    if (rollup_has_states(d)) {
-        return memcmp(a, b, rollup_word_count(d) * sizeof *a) == 0;
-    }
-    bool is_equal = *a++ == *b++;
-    for (size_t i = 0; i < d->measure_count && is_equal; i++) {
-        const struct rollup_measure *m = &d->measures[i];
-        bool adds_reals =
-            m->function == MEASURE_DROPS || (m->function == MEASURE_SUM && value_is_real(m->type));
-        for (size_t k = 0; k < rollup_measure_word_count(m); k++, a++, b++) {
-            is_equal &= *a == *b || (adds_reals && k == 1 && are_close(*a, *b));
-        }
-    }
-    return is_equal;
-}
 
 static int64_t later(int64_t a, int64_t b)
 {
@@ -58,11 +28,8 @@ static int64_t compare_series(const struct table *view, struct bucket_walk *stor
             return invalid > INT64_MIN ? later(first, invalid + 1) : first;
         }
         time = (a < b ? a : b) + 1;
-        if (a != b ||
-            !are_equal(&view->declared.rollup, bucket_walk_words(stored),
-                       bucket_walk_words(computed)) ||
-            !bytes_equal(rollup_compute_strings(stored->compute),
-                         rollup_compute_strings(computed->compute))) {
+        if (a != b || !rollup_buckets_match(&view->declared.rollup, bucket_walk_current(stored),
+                                            bucket_walk_current(computed))) {
             first = later(first, time);
         }
     }
@@ -143,8 +110,7 @@ bool restore_unfreeze(struct restorer *r, const struct restore_item *item)
                                              .last = s->frozen - 1,
                                              .index = v->index};
         if (!sql_failed(r->x->context) &&
-            (change.first > change.last ||
-             restore_change_buckets(r, view, change, &(struct buf){0}))) {
+            (change.first > change.last || restore_change_buckets(r, view, change))) {
             report(r, item, wanted, s->frozen);
         }
     }

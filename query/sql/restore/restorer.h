@@ -162,9 +162,10 @@ bool restore_step(struct restorer *r, restore_body *body, void *argument);
 void restore_execute(struct restorer *r, const char *text);
 /* Runs each statement of the text as a step, and frees the text. */
 bool restore_run_text(struct restorer *r, struct buf *text);
-/* Commits a change of the item's buckets, whose records are in 'body', and empties that. */
+/* Both commit a change of a view's buckets: an encoded one, or one without records. */
+bool restore_commit_buckets(struct restorer *r, const struct table *view, struct bytes change);
 bool restore_change_buckets(struct restorer *r, const struct table *view,
-                            struct rollup_change change, struct buf *body);
+                            struct rollup_change change);
 /* Pins the newest state, and finds the live relation in it. After an error nothing is pinned, and
  * the result is NULL. */
 const struct table *restore_pin(struct restorer *r, const struct restore_item *item,

@@ -3,7 +3,7 @@
  * (docs/internals/safety-rules-rollups.md R15).
  *
  * The history is read twice. The first pass finds where its buckets end, which becomes the frozen
- * boundary. The second makes the records of an export (tsdb/rollup/rollup_export.h). */
+ * boundary. The second makes the buckets. */
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -12,6 +12,7 @@
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_writer.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/functions/sql_state_format.h"
 #include "sql/rollups/history.h"
@@ -20,11 +21,9 @@
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/rollup/rollup_apply.h"
-#include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
-#include "tsdb/rollup/rollup_words.h"
 
-enum { RUN_SIZE = 16 * LIMIT_KIB, STEP_SIZE = LIMIT_MIB, TIMES_BATCH_SIZE = 64 * LIMIT_KIB };
+enum { TIMES_BATCH_SIZE = 64 * LIMIT_KIB };
 
 struct load {
     struct sql_execution *x;
@@ -51,16 +50,14 @@ struct load {
     struct buf next_tags;
     struct buf next_keys;
 
-    /* The bucket, export record and transaction step being built: */
+    /* The bucket that is being built. */
     bool has_bucket;
     int64_t start;
     uint64_t words[ROLLUP_WORDS_MAX];
     struct buf keys; /* the grouping keys of the bucket's last group */
     struct buf states;
     struct buf tags;
-    struct buf run;
-    int64_t run_start;
-    struct buf step;
+    struct bucket_writer writer;
 };
 
 /* --- choosing the buckets to load --- */
@@ -341,33 +338,9 @@ static void add_group(struct load *l)
     l->words[0] += is_counted && !rows.null ? (uint64_t)rows.value.integer : least;
 }
 
-/* --- records --- */
+/* --- buckets --- */
 
-static void end_step(struct load *l)
-{
-    if (l->step.size > 0) {
-        sql_put_bucket_change(&l->step, l->view, (struct rollup_change){.action = ROLLUP_LOAD});
-        (void)sql_transaction_change_buckets(l->x->transaction, l->context, l->view, &l->step);
-        l->step = (struct buf){0};
-    }
-}
-
-static void end_record(struct load *l)
-{
-    struct buf record = {0};
-    rollup_record_begin(&record, &l->view->declared.rollup, l->end);
-    buf_put_bytes(&record, buf_bytes(&l->tags));
-    buf_put_bytes(&record, buf_bytes(&l->run));
-    rollup_change_put_record(&l->step, buf_bytes(&record));
-    buf_deinit(&record);
-    buf_reset(&l->run);
-    l->run_start = INT64_MIN;
-    if (l->step.size >= STEP_SIZE) {
-        end_step(l);
-    }
-}
-
-static void end_bucket(struct load *l, bool ends_series)
+static void end_bucket(struct load *l)
 {
     const struct rollup_definition *d = &l->view->declared.rollup;
     if (!l->has_bucket || sql_failed(l->context)) {
@@ -377,13 +350,9 @@ static void end_bucket(struct load *l, bool ends_series)
         rollup_words_of_bucket(
             &(struct rollup_bucket){l->start, l->words[0], buf_bytes(&l->states)}, l->words);
     }
-    rollup_run_put(&l->run, &l->run_start, l->start, l->words, rollup_word_count(d));
-    buf_put_bytes(&l->run, buf_bytes(&l->states));
+    bucket_writer_put(&l->writer, (struct bucket_words){l->start, l->words, buf_bytes(&l->states)});
     memset(l->words, 0, rollup_word_count(d) * sizeof *l->words);
     buf_reset(&l->states);
-    if (ends_series || l->run.size >= RUN_SIZE) {
-        end_record(l);
-    }
 }
 
 static void swap(struct buf *a, struct buf *b)
@@ -407,7 +376,10 @@ static void load_row(struct load *l, int64_t start)
         return;
     }
     if (!is_of_series || start != l->start) {
-        end_bucket(l, !is_of_series);
+        end_bucket(l);
+    }
+    if (!is_of_series) {
+        buf_put_bytes(bucket_writer_begin_series(&l->writer, l->end), buf_bytes(&l->next_tags));
     }
     l->has_bucket = true;
     l->start = start;
@@ -472,12 +444,12 @@ static void load_all(struct load *l)
     survey_all(l);
     l->skipped_count = read_history(l, count_row);
     (void)read_history(l, load_row);
-    end_bucket(l, true);
-    end_step(l);
+    end_bucket(l);
+    bucket_writer_end(&l->writer);
     if (!sql_failed(l->context)) {
         report(l);
     }
-    struct buf *bufs[] = {&l->next_tags, &l->next_keys, &l->keys, &l->states, &l->tags, &l->run};
+    struct buf *bufs[] = {&l->next_tags, &l->next_keys, &l->keys, &l->states, &l->tags};
     for (size_t i = 0; i < SQL_COUNT(bufs); i++) {
         buf_deinit(bufs[i]);
     }
@@ -495,7 +467,7 @@ void history_load(struct sql_execution *x, const struct table *view, struct sql_
                      .buckets = sql_view_buckets(x->arena, view),
                      .scratch = {.context = c},
                      .end = INT64_MIN,
-                     .run_start = INT64_MIN};
+                     .writer = {.x = x, .view = view}};
     struct err e;
     if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
         (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "LOAD FROZEN");

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ALTER TABLE ... LOAD HISTORY FROM view (alter_history.h). */
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_copy.h"
 #include "sql/tables/alter_history.h"
 #include "sql/transaction/relations/view_successors.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/history.h"
-#include "tsdb/rollup/bucket_convert.h"
-#include "tsdb/rollup/history_adopt.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -18,27 +18,43 @@ struct load {
     const struct table *view;
 };
 
+/* Freezes the level up to 'end', which is the start of a bucket. */
 static void load_level(const struct load *l, const struct table *level, int64_t end)
 {
     struct sql_context *c = l->x->context;
-    struct history_adoption *a = history_adoption_open(l->v, l->view, level, end);
-    struct buf body = {0};
-    for (bool done = false; !done && sql_continue(c);) {
-        struct bytes record;
-        struct err e;
-        if (history_adoption_next(a, &record, &done, &e) != ERR_OK) {
-            sql_fail_with(c, &e);
-            break;
-        }
-        if (record.size > 0) {
-            rollup_change_put_record(&body, record);
-        }
-        if (body.size >= LIMIT_MIB || (done && body.size > 0)) {
-            view_successors_load(l->x, l->table, level, &body);
-        }
+    const struct rollup_definition *d = &level->declared.rollup;
+    const struct time_range times = {
+        rollup_round_up(&(struct bucket_scale){d->width, d->origin}, level->time_floor), end - 1};
+    struct table *widened = table_copy(l->view);
+    widened->declared.rollup.width = d->width;
+    widened->declared.rollup.origin = d->origin;
+    struct bucket_walk source;
+    struct bucket_copy k = {.source = &source,
+                            .converter =
+                                bucket_converter_open(&l->view->declared.rollup, d, l->table, NULL),
+                            .merge = {.rule = BUCKET_MERGE_BY_MEASURE},
+                            .writer = {.x = l->x,
+                                       .view = level,
+                                       .commit = view_successors_commit_apart,
+                                       .owner = l->table},
+                            .raises_boundary = true};
+    bucket_walk_init(&source, c, l->v, widened, l->view->id);
+    bucket_walk_init(&k.own, c, l->v, level, level->id);
+    struct series_cursor *all = series_cursor_open(l->v, l->table, series_all());
+    for (const struct series *s; sql_continue(c) && (s = series_cursor_next(all)) != NULL;) {
+        bucket_walk_begin(&source, s, times);
+        bucket_walk_begin(&k.own, s, times);
+        rollup_record_put_own_tags(bucket_writer_begin_series(&k.writer, end),
+                                   series_tags(s, l->v->index), l->table);
+        bucket_copy_series(&k);
+        (void)(source.failure.code == ERR_OK || sql_fail_with(c, &source.failure));
     }
-    buf_deinit(&body);
-    history_adoption_close(a);
+    struct err e;
+    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    bucket_copy_end(&k);
+    bucket_converter_close(k.converter);
+    bucket_walk_deinit(&source);
+    table_unref(widened);
 }
 
 static void report(const struct load *l, const struct table *level, int64_t end)

@@ -56,8 +56,8 @@ int64_t bucket_walk_seek(struct bucket_walk *w, int64_t time)
     }
 }
 
-const uint64_t *bucket_walk_words(struct bucket_walk *w)
+struct bucket_words bucket_walk_current(struct bucket_walk *w)
 {
     CHECK(w->at < w->count);
-    return rollup_compute_words(w->compute, w->at);
+    return rollup_compute_bucket(w->compute, w->at);
 }

@@ -5,12 +5,11 @@
 
 #include "sql/core/sql_context.h"
 #include "tsdb/rollup/rollup_compute.h"
+#include "tsdb/rollup/rollup_words.h"
 
 #define BUCKET_WALK_END INT64_MAX
 
 struct bucket_walk {
-    struct rollup_compute *compute;
-    size_t at;          /* the current bucket in 'compute' */
     struct err failure; /* the first error of reading, which ends the walk */
     int64_t invalid;    /* the last time of the series' last skipped bucket; INT64_MIN: none */
 
@@ -19,6 +18,8 @@ struct bucket_walk {
     struct rollup_engine *engine;
     const struct series *series;
     struct time_range rest;
+    struct rollup_compute *compute;
+    size_t at; /* the current bucket in 'compute' */
     size_t count;
 };
 
@@ -31,7 +32,7 @@ void bucket_walk_begin(struct bucket_walk *w, const struct series *s, struct tim
 /* Moves to the first bucket that starts at or after 'time', and returns its start. It skips those
  * whose expressions fail. A cancel ends the walk too. */
 int64_t bucket_walk_seek(struct bucket_walk *w, int64_t time);
-/* The words of the current bucket, of which the first counts its rows. */
-const uint64_t *bucket_walk_words(struct bucket_walk *w);
+/* The bucket that the last seek has found. It is valid until the next call. */
+struct bucket_words bucket_walk_current(struct bucket_walk *w);
 
 #endif

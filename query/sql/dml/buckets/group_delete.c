@@ -8,16 +8,13 @@
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_writer.h"
 #include "sql/functions/sql_state_format.h"
 #include "sql/transaction/sql_relations.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/ended/loaded_series.h"
-#include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_state.h"
-#include "tsdb/rollup/rollup_words.h"
-
-enum { STEP_SIZE = LIMIT_MIB };
 
 struct group_removal {
     struct sql_execution *x;
@@ -30,7 +27,7 @@ struct group_removal {
     struct sql_tag_encoder tags;
     struct sql_arena scratch;
     struct buf keys; /* encoded keys of the group to remove */
-    struct buf step;
+    struct bucket_writer writer;
 
     /* The bucket that is being changed. */
     const struct series *series; /* NULL: no bucket is being changed */
@@ -39,43 +36,21 @@ struct group_removal {
     struct buf kept;
 };
 
-static void end_step(struct group_removal *r)
-{
-    if (r->step.size > 0) {
-        sql_put_bucket_change(&r->step, r->plan->view,
-                              (struct rollup_change){.action = ROLLUP_LOAD});
-        (void)sql_transaction_change_buckets(r->x->transaction, r->x->context, r->plan->view,
-                                             &r->step);
-        r->step = (struct buf){0};
-    }
-}
-
 static void end_bucket(struct group_removal *r)
 {
     if (r->series == NULL || sql_failed(r->x->context)) {
         return;
     }
-    struct rollup_tag_source *tags = sql_new(&r->scratch, r->source->tag_count, sizeof *tags);
-    for (size_t i = 0; i < r->source->tag_count; i++) {
-        tags[i] = (struct rollup_tag_source){r->source->tags[i].name, &r->source->tags[i], NULL};
-    }
     uint64_t words[STATE_WORD_COUNT];
-    struct buf record = {0};
     buf_put_bytes(&r->kept, cursor_take(&r->rest, r->rest.size));
     r->bucket.states = buf_bytes(&r->kept);
     rollup_words_of_bucket(&r->bucket, words);
-    rollup_record_begin(&record, &r->plan->view->declared.rollup, r->frozen);
-    rollup_record_put_tags(&record, series_tags(r->series, r->snapshot->index), tags,
-                           r->source->tag_count);
-    rollup_run_put(&record, &(int64_t){INT64_MIN}, r->bucket.start, r->kept.size > 0 ? words : NULL,
-                   STATE_WORD_COUNT);
-    buf_put_bytes(&record, r->bucket.states);
-    rollup_change_put_record(&r->step, buf_bytes(&record));
-    buf_deinit(&record);
+    rollup_record_put_own_tags(bucket_writer_begin_series(&r->writer, r->frozen),
+                               series_tags(r->series, r->snapshot->index), r->source);
+    bucket_writer_put(
+        &r->writer,
+        (struct bucket_words){r->bucket.start, r->kept.size > 0 ? words : NULL, r->bucket.states});
     buf_reset(&r->kept);
-    if (r->step.size >= STEP_SIZE) {
-        end_step(r);
-    }
 }
 
 static bool begin_bucket(struct group_removal *r, const struct series *series, int64_t start)
@@ -172,7 +147,7 @@ static void remove_all(struct group_removal *r)
     }
     sql_cursor_close(cursor);
     end_bucket(r);
-    end_step(r);
+    bucket_writer_end(&r->writer);
 }
 
 static bool is_being_recomputed(const struct rollup_state *s)
@@ -203,6 +178,7 @@ static void remove_from(struct sql_execution *x, const struct sql_bucket_delete 
         .snapshot = v,
         .source = catalog_table_of_id(v->version->catalog, s->source_id),
         .frozen = s->frozen,
+        .writer = {.x = x, .view = plan->view},
         .reader = rollup_stored_open(v, catalog_table_of_id(v->version->catalog, s->id)),
         .scratch = {.context = x->context}};
     sql_tag_encoder_init(&r.tags, x->arena, plan->source);

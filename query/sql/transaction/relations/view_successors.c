@@ -7,6 +7,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_writer.h"
 #include "sql/dml/row_changes.h"
 #include "sql/sql.h"
 #include "sql/states/view_engine.h"
@@ -14,8 +15,6 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
-
-enum { LOAD_SIZE = LIMIT_MIB };
 
 struct successor {
     const struct table *old;
@@ -224,21 +223,19 @@ static struct rollup_tag_source *tag_sources(const struct view_successors *s)
     return tags;
 }
 
-void view_successors_load(struct sql_execution *x, const struct table *authority,
-                          const struct table *view, struct buf *body)
+void view_successors_commit_apart(const struct bucket_writer *w, struct bytes change)
 {
+    const struct table *authority = w->owner;
     struct buf step = {0};
     struct buf steps = {0};
-    sql_put_bucket_change(body, view, (struct rollup_change){.action = ROLLUP_LOAD});
-    definition_step_put(&step, &(struct definition_step){.database = bytes_str(view->database),
+    definition_step_put(&step, &(struct definition_step){.database = bytes_str(w->view->database),
                                                          .table = bytes_str(authority->name),
                                                          .command = COMMAND_ROLLUP,
-                                                         .body = buf_bytes(body)});
+                                                         .body = change});
     transaction_put_step(&steps, &(struct step){STEP_DEFINITION, buf_bytes(&step)});
-    sql_relation_commit_hidden(x, &steps);
+    sql_relation_commit_hidden(w->x, &steps);
     buf_deinit(&steps);
     buf_deinit(&step);
-    buf_reset(body);
 }
 
 void view_successors_copy_buckets(const struct view_successors *s, const struct table *view,
@@ -249,8 +246,11 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
     struct rollup_copy *copy =
         rollup_copy_open(s->x->view, view, tags, s->added->tag_count, engine);
-    struct buf body = {0};
-    size_t count = 0;
+    struct bucket_writer w = {.x = s->x,
+                              .view = hidden,
+                              .commit = view_successors_commit_apart,
+                              .owner = s->removed,
+                              .pace = pace};
     for (bool done = false; !done && sql_continue(c);) {
         struct bytes record = {0};
         struct err e;
@@ -259,17 +259,9 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
             sql_fail_with(c, &e);
             break;
         }
-        if (record.size > 0) {
-            rollup_change_put_record(&body, record);
-            count++;
-        }
-        if (body.size >= LOAD_SIZE || (count > 0 && (done || count == pace->slice_series))) {
-            view_successors_load(s->x, s->removed, hidden, &body);
-            copy_pace_leave_room(pace, s->x);
-            count = 0;
-        }
+        bucket_writer_put_record(&w, record);
     }
-    buf_deinit(&body);
+    bucket_writer_end(&w);
     rollup_copy_close(copy);
     sql_view_engine_close(engine);
 }

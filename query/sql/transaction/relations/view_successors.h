@@ -35,9 +35,11 @@ bool view_successors_need_copy(const struct view_successors *s);
 bool view_successors_copy(struct view_successors *s, struct copy_pace *pace);
 bool view_successors_exchange(struct view_successors *s);
 
-/* Commits the bucket records in 'body' apart from the transaction, and empties 'body'. */
-void view_successors_load(struct sql_execution *x, const struct table *authority,
-                          const struct table *view, struct buf *body);
+struct bucket_writer;
+
+/* A writer's commit() that is apart from the transaction. The writer's owner is the table on which
+ * the user's rights are checked. */
+void view_successors_commit_apart(const struct bucket_writer *w, struct bytes change);
 
 /* --- for history_successors.c. The catalog exchanges the levels of history by itself. --- */
 
