@@ -13,7 +13,7 @@
  * A protocol without check_rights() has no batches. It catches up, and goes from ROUTING to
  * INSERTING. An error leads to FAILING.
  *
- * Each state has one step function below, which returns the next state. A step that has to wait
+ * Each state has one step function, which returns the next state. A step that has to wait
  * returns SUSPENDED, and its done_*() callback passes the next state to advance().
  *
  * A node that lags, or replays its log, parses with an old catalog and old settings. So it neither
@@ -32,11 +32,9 @@
  * repeat could duplicate rows, it fails before it stores them. */
 #include "node/ingest/ingest.h"
 
-#include "ingest/lines/line_source.h"
 #include "node/ingest/ingest_internal.h"
 #include "node/member/checkpoint/member_series.h"
 #include "node/member/commit/member_propose.h"
-#include "node/service/service_account.h"
 #include "proto/cluster_version.h"
 #include "proto/influx/line_protocol.h"
 #include "tsdb/access/access.h"
@@ -492,12 +490,6 @@ static enum ingest_state end_batch(struct ingest *in)
 
 /* --- INSERTING --- */
 
-/* The table that all records are for. Empty: there may be several. */
-static struct bytes table_of(const struct ingest_request *r)
-{
-    return r->source != NULL && r->source->following == NULL ? r->source->table : r->table;
-}
-
 static enum err_code parse_records(void *owner, struct ingest_records *r, struct err *e)
 {
     const struct ingest *in = owner;
@@ -526,7 +518,7 @@ static void done_records(void *owner)
     in->options.before.lines += r->record_count;
     in->options.before.refused += r->refused_count;
     write_losses_add(&in->losses, &r->batch.losses);
-    loss_account_tally(&r->batch.losses, in->catalog, table_of(&in->request), &in->tally);
+    loss_account_tally(&r->batch.losses, in->catalog, ingest_table_of(&in->request), &in->tally);
     advance(in, ANSWERING);
 }
 
@@ -562,66 +554,13 @@ static enum ingest_state insert_records(struct ingest *in)
                                          .done = done_records,
                                          .owner = in,
                                      });
-    in->records->table = table_of(&in->request);
+    in->records->table = ingest_table_of(&in->request);
     c->job_out = true;
     sql_task_enqueue(&in->records->task, &c->service->ingest_tasks, c->service->sql);
     return SUSPENDED;
 }
 
-/* --- ANSWERING and FAILING, which end the call --- */
-
-/* Removes the names of tables and views that the writer may not see from its report. */
-static void hide_names(struct ingest *in)
-{
-    struct actor actor = in->call.actor;
-    if ((in->refusals.count == 0 && !write_losses_any(&in->losses)) ||
-        access_is_admin(in->access, actor)) {
-        return;
-    }
-    loss_account_hide_names(&in->losses, in->catalog, in->access, actor);
-    const struct table *shown = loss_account_shown_table(in->catalog, in->access, actor);
-    for (size_t i = 0; i < in->refusals.count; i++) {
-        series_limits_hide_table(in->refusals.items[i].reason, shown);
-    }
-}
-
-static void answer(struct ingest *in)
-{
-    VERIFY(in->options.before.refused <= in->options.before.lines);
-    hide_names(in);
-    const struct ingest_report report = {
-        .request = &in->request,
-        .record_count = in->options.before.lines,
-        .refused_count = in->options.before.refused,
-        .refusals = in->refusals.items,
-        .refusal_count = in->refusals.count,
-        .losses = in->losses,
-        .tally = &in->tally,
-        .fails_for_expired = in->fails_for_expired,
-        .database = catalog_find_database(in->catalog, in->options.database),
-        .catalog = in->catalog,
-    };
-    in->request.protocol->answer(&in->call, &report);
-}
-
-static void fail(struct ingest *in)
-{
-    const struct err *e = &in->err;
-    CHECK(e->code != ERR_OK);
-    if (e->code == ERR_NO_SPACE && in->may_have_stored) {
-        const struct err full = *e;
-        (void)err_set(&in->err, full.code, "%s; some rows of this request may be stored already",
-                      full.text);
-    }
-    if (!call_is_open(&in->call) || in->request.caller != NULL ||
-        !service_account_failure(&in->call, in->options.database, table_of(&in->request),
-                                 e->code)) {
-        write_tally_deinit(&in->tally); /* the writer will send the records again */
-    }
-    in->request.protocol->fail(&in->call, e);
-}
-
-/* --- the life of a request --- */
+/* --- running the steps --- */
 
 static enum ingest_state run_step(struct ingest *in)
 {
@@ -645,10 +584,10 @@ static enum ingest_state run_step(struct ingest *in)
     case INSERTING:
         return insert_records(in);
     case ANSWERING:
-        answer(in);
+        ingest_answer(in);
         break;
     case FAILING:
-        fail(in);
+        ingest_fail(in);
         break;
     case STARTING:
     case SUSPENDED:
@@ -665,134 +604,8 @@ static void advance(struct ingest *in, enum ingest_state next)
     }
 }
 
-/* Called when the client has left. Pending writes may still take effect. */
-static void cancel(struct call *c)
+void ingest_run(struct ingest *in)
 {
-    struct ingest *in = (struct ingest *)c;
-    if (in->state == INSERTING && c->job_out) {
-        sql_task_cancel(&in->records->task);
-    }
-    for (size_t i = 0; i < PENDING_WRITES_MAX; i++) {
-        if (in->writes[i].ingest != NULL) {
-            member_cancel(c->member, &in->writes[i].request);
-            in->writes[i].ingest = NULL;
-            in->pending_count--;
-        }
-    }
-}
-
-static void release(struct call *c)
-{
-    struct ingest *in = (struct ingest *)c;
-    CHECK(in->pending_count == 0);
-    for (size_t i = 0; i < PENDING_WRITES_MAX; i++) {
-        parsed_write_close(in->writes[i].request.parsed);
-    }
-    c->service->line_requests--;
-    service_account(c->service, bytes_str(in->database), &in->tally);
-    write_tally_deinit(&in->tally);
-    write_tally_deinit(&in->batch_tally);
-    line_batch_close(in->batch);
-    catalog_unref(in->catalog);
-    access_unref(in->access);
-    ingest_refusals_deinit(&in->refusals);
-    mem_free(in->spans);
-    mem_free(in->records);
-    extents_deinit(&in->cold_times);
-    if (in->request.protocol->release != NULL) {
-        in->request.protocol->release(in->request.state);
-    }
-    if (in->request.caller != NULL) {
-        in->request.caller->done(in->request.caller->owner);
-    }
-    mem_free(in);
-}
-
-static void note_refusal(void *context, uint64_t line, const struct err *reason)
-{
-    struct ingest *in = context;
-    ingest_refusals_add(&in->refusals, line, reason->text, false);
-    if (in->batch_series_err.code == ERR_OK && reason->cause == ERR_CAUSE_ALL_SERIES) {
-        in->batch_series_err = *reason;
-    }
-}
-
-static void fail_caller(struct call *c, enum err_code code, const char *text, const char *leader)
-{
-    (void)leader;
-    (void)err_set(&ingest_request_of(c)->caller->error, code, "%s", text);
-}
-
-static void drop_caller(struct call *c)
-{
-    fail_caller(c, ERR_CANCELLED, "the write was cancelled", NULL);
-}
-
-static void begin_call(struct call *c, struct service *s, const struct ingest_request *request)
-{
-    static const struct call_transport to_caller = {fail_caller, drop_caller};
-    if (request->caller != NULL) {
-        call_init(c, s->member, &to_caller, release);
-        c->service = s;
-        c->actor = request->caller->actor;
-        request->caller->call = c;
-        return;
-    }
-    if (request->http != NULL) {
-        call_begin_http(c, s, request->http, release);
-    } else {
-        call_begin(c, s, request->grpc, release);
-    }
-    service_account_take_over(c);
-}
-
-void ingest_start(struct service *s, const struct ingest_request *request)
-{
-    struct ingest *in = mem_zalloc(sizeof *in);
-    s->line_requests++;
-    in->call.borrows_input = true;
-    in->call.partial_effect = request->protocol->check_rights != NULL;
-    in->call.cancelled = cancel;
-    in->request = *request;
-    in->body = request->protocol->prepare != NULL ? BODY_RAW : BODY_PREPARED;
-    ingest_refusals_share(&in->refusals, request->group_count, request->group_shift);
-    in->options = (struct line_options){.database = request->database,
-                                        .unit_ns = request->unit_ns,
-                                        .now_ns = request->now_ns,
-                                        .source = request->source,
-                                        .refused = note_refusal,
-                                        .context = in};
-    in->batch = line_batch_open();
-    begin_call(&in->call, s, request);
+    CHECK(in->state == STARTING);
     advance(in, ROUTING);
-}
-
-/* --- for the protocols --- */
-
-struct ingest_request *ingest_request_of(struct call *c)
-{
-    return &((struct ingest *)c)->request;
-}
-
-void ingest_count(struct call *c, struct bytes table, enum write_reason reason, uint64_t count,
-                  struct bytes column)
-{
-    write_tally_add(&((struct ingest *)c)->tally, table, reason, count, column);
-}
-
-enum err_code ingest_check_sources(const struct access *a, struct actor actor,
-                                   const struct ingest_request *r, struct err *e)
-{
-    struct bytes none = bytes_str("");
-    if ((access_rights(a, actor, r->database, none) & ACCESS_INSERT) != 0) {
-        return ERR_OK;
-    }
-    if (!access_may_see(a, actor, r->database, none)) {
-        return access_need(a, actor, ACCESS_INSERT, r->database, none, e);
-    }
-    enum err_code code = ERR_OK;
-    for (const struct line_source *s = r->source; s != NULL && code == ERR_OK; s = s->following) {
-        code = access_need(a, actor, ACCESS_INSERT, r->database, s->table, e);
-    }
-    return code;
 }

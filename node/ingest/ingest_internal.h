@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of one ingest request, shared by ingest.c and ingest_parse.c. It belongs to the event
+/* The state of one ingest request, shared by the files named below. It belongs to the event
  * loop, except while the pool or a SQL session runs a job of the request. */
 #ifndef TIDEMARK_NODE_INGEST_INGEST_INTERNAL_H
 #define TIDEMARK_NODE_INGEST_INGEST_INTERNAL_H
@@ -98,8 +98,25 @@ struct ingest {
     struct extents cold_times; /* lines with these times are skipped */
 };
 
+/* --- ingest_call.c --- */
+
+/* The table that all records are for. Empty: there may be several. */
+struct bytes ingest_table_of(const struct ingest_request *r);
+
+/* --- ingest.c --- */
+
+/* Takes a new request through its states. It may be freed on return. */
+void ingest_run(struct ingest *in);
+
+/* --- ingest_parse.c --- */
+
 /* Parses the next batch in the pool, into 'batch' and 'err'. Sets 'job_count', and calls done() on
  * the loop for each of those jobs. */
 void ingest_parse_submit(struct ingest *in, void (*done)(struct job *));
+
+/* --- ingest_answer.c: the steps of ANSWERING and FAILING, which end the call --- */
+
+void ingest_answer(struct ingest *in);
+void ingest_fail(struct ingest *in);
 
 #endif
