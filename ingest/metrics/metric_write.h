@@ -10,12 +10,12 @@
 #define TIDEMARK_TSDB_METRICS_METRIC_WRITE_H
 
 #include "base/limits.h"
-#include "ingest/metrics/metric_options.h"
 #include "tsdb/account/write_reason.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/metrics/metric_histogram.h"
 #include "tsdb/metrics/metric_labels.h"
+#include "tsdb/metrics/metric_options.h"
 
 struct series_notes;
 

@@ -9,10 +9,10 @@
 #include "ingest/otlp/otlp_names.h"
 #include "ingest/otlp/otlp_sharing.h"
 #include "ingest/otlp/otlp_value.h"
-#include "ingest/prometheus/remote_histogram.h"
 #include "proto/ingest/wire_list.h"
 #include "tsdb/codec/packing.h"
 #include "tsdb/metrics/metric_tables.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 /* Protobuf field numbers. */
 enum { REQUEST_RESOURCES = 1, RESOURCE = 1, RESOURCE_SCOPES = 2, RESOURCE_ATTRIBUTES = 1 };

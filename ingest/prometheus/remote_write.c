@@ -3,8 +3,8 @@
  * for the common encodings of labels and samples. */
 #include "ingest/prometheus/remote_write.h"
 
-#include "ingest/prometheus/remote_histogram.h"
 #include "proto/ingest/wire_list.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 /* Protobuf field numbers. A name with 1 or 2 applies only to that protocol version. */
 enum { REQUEST_1_SERIES = 1, REQUEST_1_METADATA = 3, REQUEST_2_SYMBOLS, REQUEST_2_SERIES };

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "ingest/prometheus/remote_histogram.h"
 #include "promql/evaluation/promql_evaluation.h"
 #include "promql/promql_attempts.h"
 #include "sql/core/sql_remarks.h"
@@ -13,6 +12,7 @@
 #include "sql/planner/sql_plan.h"
 #include "sql/session/sql_confinement.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 #define PRESENT bytes_str("1") /* the value of a label of which only the name matters */
 

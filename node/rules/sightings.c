@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
-#include "ingest/prometheus/remote_histogram.h"
 #include "proto/wire.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 /* Fields of prometheus.WriteRequest and its parts. */
 enum { REQUEST_SERIES = 1, SERIES_LABEL = 1, SERIES_SAMPLE = 2, SERIES_HISTOGRAM = 4 };

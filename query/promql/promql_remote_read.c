@@ -3,14 +3,14 @@
  * their samples. */
 #include "promql/promql_remote_read.h"
 
-#include "ingest/metrics/metric_options.h"
-#include "ingest/prometheus/remote_read.h"
 #include "promql/promql_attempts.h"
 #include "promql/stored/promql_history.h"
 #include "promql/values/promql_chunks.h"
+#include "promql/values/remote_read.h"
 #include "proto/ingest/body_encoding.h"
 #include "proto/wire.h"
 #include "sql/session/sql_session.h"
+#include "tsdb/metrics/metric_options.h"
 
 enum { BAD_REQUEST = 400, CONTENT_TOO_LARGE = 413 };
 enum { RESPONSE_SIZE_MAX = 1024 * 1024 * 1024, SAMPLES_PER_CHECK = 4096 };

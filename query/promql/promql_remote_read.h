@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prometheus's remote read, as a query language (sql_language.h). A request is one statement. Both
- * bodies are Snappy blocks (ingest/prometheus/remote_read.h), unless the client prefers chunks,
+ * bodies are Snappy blocks (promql/values/remote_read.h), unless the client prefers chunks,
  * which are streamed. An error is a line of text. */
 #ifndef TIDEMARK_SQL_PROMQL_PROMQL_REMOTE_READ_H
 #define TIDEMARK_SQL_PROMQL_PROMQL_REMOTE_READ_H

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_component(NAME sql DEPS base io proto tsdb csv parquet locks LIBS m pcre2-8 utf8proc
-    TEST_DEPS ingest)
+tidemark_component(NAME sql DEPS base io proto tsdb csv parquet locks LIBS m pcre2-8 utf8proc)
 # Every machine computes the same doubles: no product and sum in one rounding.
 target_compile_options(tidemark_sql PRIVATE -ffp-contract=off)
 # No SQL code reads the processor's flags of floating-point exceptions.

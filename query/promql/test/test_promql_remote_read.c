@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "promql/promql_remote_read.h"
 
-#include "ingest/prometheus/remote_read.h"
 #include "promql/test/promql_fixture.h"
+#include "promql/values/remote_read.h"
 #include "proto/ingest/body_encoding.h"
 #include "proto/wire.h"
 #include "tsdb/metrics/metric_tables.h"

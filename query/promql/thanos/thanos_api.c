@@ -3,9 +3,9 @@
 #include "promql/thanos/thanos_api.h"
 
 #include "base/utf8.h"
-#include "ingest/prometheus/remote_read.h"
 #include "promql/promql_attempts.h"
 #include "promql/thanos/thanos_parts.h"
+#include "promql/values/remote_read.h"
 #include "proto/wire_message.h"
 
 enum { BODY_MESSAGE = 1 };

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Query.Query and Query.QueryRange, with which Thanos has each cluster evaluate its share of an
  * expression. */
-#include "ingest/prometheus/remote_read.h"
 #include "promql/thanos/thanos_parts.h"
+#include "promql/values/remote_read.h"
 
 enum { RESPONSE_WARNING = 1, RESPONSE_SERIES };
 

@@ -7,7 +7,7 @@
  * layout or a reset begins a new chunk. */
 #include "promql/values/promql_chunks.h"
 
-#include "ingest/prometheus/remote_read.h"
+#include "promql/values/remote_read.h"
 #include "proto/wire.h"
 #include "tsdb/codec/packing.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/constraints/merge_checks.h"
 
-#include "ingest/records/sql_records.h"
 #include "sql/test/rivals_fixture.h"
 #include "sql/test/tables_fixture.h"
 
@@ -92,43 +91,6 @@ TEST(merge_checks, only_a_partial_row_conflicts_with_a_change_of_the_rule)
     PREPARE(&r.a, "BEGIN; " PUT("(1, 6, 7)"));
     PREPARE(&r.b, PUT("(1, 0, 1)"));
     EXPECT_RUN(&r.a, "COMMIT; " ROWS, "COMMIT\n1|6|7");
-    rivals_close(&r);
-}
-
-static void note_position(void *positions, const struct sql_record *record, const char *reason,
-                          enum err_cause cause, bool is_type_conflict, struct bytes column)
-{
-    (void)reason;
-    (void)cause;
-    (void)is_type_conflict;
-    (void)column;
-    *(uint64_t *)positions |= UINT64_C(1) << record->position;
-}
-
-TEST(merge_checks, a_record_that_breaks_the_merged_row_is_refused_alone)
-{
-    static const uint64_t rows[][2] = {{2, 9}, {1, 9}, {3, 9}};
-    struct rivals r = {0};
-    open_rivals(&r, RULE("merge"), TABLE);
-    struct sql_record_value values[SQL_COUNT(rows)][2];
-    struct sql_record items[SQL_COUNT(rows)];
-    for (size_t i = 0; i < SQL_COUNT(rows); i++) {
-        for (size_t k = 0; k < 2; k++) {
-            values[i][k] = (struct sql_record_value){.name = bytes_str(k == 0 ? "k" : "low"),
-                                                     .type = SQL_RECORD_INTEGER,
-                                                     .word = rows[i][k]};
-        }
-        items[i] = (struct sql_record){
-            .position = i, .table = bytes_str("t"), .values = values[i], .value_count = 2};
-    }
-    uint64_t refused = 0;
-    struct sql_records records = {
-        .items = items, .count = SQL_COUNT(rows), .refuse = note_position, .self = &refused};
-    struct err e;
-    EXPECT_OK(sql_records_store(r.a.session, &records, &e));
-    EXPECT_UINT(refused, 1U << 1);
-    (void)session_output(&r.a);
-    EXPECT_RUN(&r.a, ROWS, "1|2|5\n2|9|NULL\n3|9|NULL");
     rivals_close(&r);
 }
 

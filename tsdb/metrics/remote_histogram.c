@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decodes and encodes the Histogram message of the Prometheus remote protocols. */
-#include "ingest/prometheus/remote_histogram.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 #include "proto/ingest/wire_list.h"
 #include "tsdb/codec/packing.h"

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decodes the queries of a Prometheus remote read request, and encodes the labels and samples of
  * the response. */
-#include "ingest/prometheus/remote_read.h"
+#include "promql/values/remote_read.h"
 
 #include "base/crc32c.h"
 #include "base/utf8.h"
-#include "ingest/prometheus/remote_histogram.h"
 #include "proto/ingest/wire_list.h"
 #include "tsdb/metrics/metric_tables.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 /* Protobuf field numbers. */
 enum { REQUEST_QUERIES = 1, REQUEST_TYPES };

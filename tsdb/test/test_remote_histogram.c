@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ingest/prometheus/remote_histogram.h"
+#include "tsdb/metrics/remote_histogram.h"
 
 #include "testkit/test.h"
 

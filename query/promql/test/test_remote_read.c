@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "ingest/prometheus/remote_read.h"
+#include "promql/values/remote_read.h"
 
 #include "testkit/test.h"
 

@@ -9,8 +9,8 @@
  *   frame:  size varint | crc32c u32, big-endian | ChunkedReadResponse (series, query index)
  *
  * A result or a series is begun with wire_begin() and the field number below. */
-#ifndef TIDEMARK_TSDB_METRICS_REMOTE_READ_H
-#define TIDEMARK_TSDB_METRICS_REMOTE_READ_H
+#ifndef TIDEMARK_PROMQL_VALUES_REMOTE_READ_H
+#define TIDEMARK_PROMQL_VALUES_REMOTE_READ_H
 
 #include "tsdb/metrics/metric_histogram.h"
 #include "tsdb/metrics/metric_labels.h"

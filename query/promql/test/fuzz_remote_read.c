@@ -2,7 +2,7 @@
 /* Any bytes as a ReadRequest. One that passes the check can be read to its end. */
 #include "base/check.h"
 #include "base/utf8.h"
-#include "ingest/prometheus/remote_read.h"
+#include "promql/values/remote_read.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
