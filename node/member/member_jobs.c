@@ -97,3 +97,55 @@ void member_jobs_open(struct member *m)
 {
     m->jobs.ticked_ms = m->now_ms;
 }
+
+/* --- jobs with a view --- */
+
+static void unpin(struct view_job *j)
+{
+    if (j->view != NULL) {
+        tsdb_view_unpin(j->view);
+        j->view = NULL;
+    }
+}
+
+static void work_with_view(struct job *job)
+{
+    struct view_job *j = (struct view_job *)job;
+    j->needs_store = false;
+    j->kind->work(j);
+    CHECK(!j->needs_store || job->lane != LANE_COLD);
+    if (!j->needs_store) {
+        unpin(j);
+    }
+}
+
+/* Follows the pin, and each run of work(). */
+static void done_with_view(struct job *job)
+{
+    struct view_job *j = (struct view_job *)job;
+    bool go = member_job_ended(j->member, job);
+    if (!go || j->view == NULL) {
+        unpin(j);
+        member_view_closed(j->member);
+        j->kind->end(j, go);
+    } else if (j->needs_store) {
+        member_submit(j->member, job, LANE_COLD, work_with_view, done_with_view);
+    } else if (j->kind->begin != NULL) {
+        member_submit(j->member, job, j->kind->begin(j), work_with_view, done_with_view);
+    } else {
+        member_submit_long(j->member, job, work_with_view, done_with_view);
+    }
+}
+
+static void work_pin(struct job *job)
+{
+    struct view_job *j = (struct view_job *)job;
+    j->view = tsdb_view_pin(j->member->db);
+}
+
+void member_submit_with_view(struct member *m, struct view_job *j, const struct view_job_kind *kind)
+{
+    *j = (struct view_job){.member = m, .kind = kind};
+    member_view_opened(m);
+    member_submit(m, &j->job, LANE_APPLY, work_pin, done_with_view);
+}

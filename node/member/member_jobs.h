@@ -45,4 +45,27 @@ uint64_t member_jobs_stalled_ms(const struct member *m);
 void member_jobs_tick(struct member *m);
 void member_jobs_open(struct member *m);
 
+/* A job that reads the current state. Its owner embeds it as the first field.
+ *
+ *   pin on LANE_APPLY ──► begin() ──► work() ──► unpin ──► end() */
+struct view_job {
+    struct job job;
+    struct member *member;
+    const struct view_job_kind *kind;
+    struct tsdb_view *view; /* valid in begin() and work() */
+    bool needs_store;       /* work() sets it to run again on LANE_COLD, with the same view */
+};
+
+struct view_job_kind {
+    /* On the loop: returns the lane for work(). NULL: it runs as by member_submit_long(). */
+    enum lane (*begin)(struct view_job *j);
+    void (*work)(struct view_job *j);
+    /* On the loop. Without 'go' the member is stopping, and work() may not have run. */
+    void (*end)(struct view_job *j, bool go);
+};
+
+/* member_may_view() must hold. */
+void member_submit_with_view(struct member *m, struct view_job *j,
+                             const struct view_job_kind *kind);
+
 #endif

@@ -8,9 +8,7 @@
 enum { POLL_MS = 250 };
 
 struct keys_job {
-    struct job job;
-    struct member *member;
-    struct tsdb_view *view; /* may be NULL */
+    struct view_job job;
     bool warms; /* it builds the indexes that fit the cache, instead of the paged ones */
     enum err_code code;
 };
@@ -34,31 +32,27 @@ void member_keys_stop(struct member *m)
     m->keys.stops = true;
 }
 
-static void end_job(struct keys_job *j)
-{
-    if (j->view != NULL) {
-        tsdb_view_unpin(j->view);
-    }
-    if (j->warms && j->member->keys.stops) {
-        j->member->keys.is_warm = false;
-    }
-    j->member->keys.job_is_out = false;
-    member_view_closed(j->member);
-    mem_free(j);
-}
-
-static void done_last(struct job *job)
-{
-    struct keys_job *j = (struct keys_job *)job;
-    if (member_job_ended(j->member, job) && (j->code == ERR_CORRUPT || j->code == ERR_IO)) {
-        member_damage_seen(j->member);
-    }
-    end_job(j);
-}
-
 static void work_drop(struct job *job)
 {
-    key_paging_drop_files(((struct keys_job *)job)->member->db);
+    key_paging_drop_files(((struct member *)job->context)->db);
+}
+
+static void done_drop(struct job *job)
+{
+    struct member *m = job->context;
+    (void)member_job_ended(m, job);
+    m->keys.job_is_out = false;
+    member_view_closed(m);
+    mem_free(job);
+}
+
+static void drop_files(struct member *m)
+{
+    struct job *job = mem_zalloc(sizeof *job);
+    job->context = m;
+    m->keys.job_is_out = true;
+    member_view_opened(m); /* keeps the tsdb from being replaced during the job */
+    member_submit(m, job, LANE_POOL, work_drop, done_drop);
 }
 
 static bool is_stopped(void *keys)
@@ -66,38 +60,37 @@ static bool is_stopped(void *keys)
     return ((struct member_keys *)keys)->stops;
 }
 
-static void work_prepare(struct job *job)
+static void work_prepare(struct view_job *job)
 {
     struct keys_job *j = (struct keys_job *)job;
     struct err e;
-    const struct scan_stop stop = {is_stopped, &j->member->keys};
-    j->code = j->warms ? key_paging_warm(j->view, stop, &e) : key_paging_prepare(j->view, stop, &e);
+    const struct scan_stop stop = {is_stopped, &job->member->keys};
+    j->code =
+        j->warms ? key_paging_warm(job->view, stop, &e) : key_paging_prepare(job->view, stop, &e);
 }
 
-static void work_pin(struct job *job)
+static void end_prepare(struct view_job *job, bool go)
 {
     struct keys_job *j = (struct keys_job *)job;
-    j->view = tsdb_view_pin(j->member->db);
-}
-
-static void done_pin(struct job *job)
-{
-    struct keys_job *j = (struct keys_job *)job;
-    if (member_job_ended(j->member, job)) {
-        member_submit_long(j->member, job, work_prepare, done_last);
-    } else {
-        end_job(j);
+    struct member *m = job->member;
+    if (go && (j->code == ERR_CORRUPT || j->code == ERR_IO)) {
+        member_damage_seen(m);
     }
+    if (j->warms && m->keys.stops) {
+        m->keys.is_warm = false;
+    }
+    m->keys.job_is_out = false;
+    mem_free(j);
 }
 
-static struct job *new_job(struct member *m)
+static void prepare(struct member *m, bool warms)
 {
+    static const struct view_job_kind kind = {NULL, work_prepare, end_prepare};
     struct keys_job *j = mem_zalloc(sizeof *j);
-    j->member = m;
+    j->warms = warms;
     m->keys.job_is_out = true;
     m->keys.stops = false;
-    member_view_opened(m);
-    return &j->job;
+    member_submit_with_view(m, &j->job, &kind);
 }
 
 /* A build beside another long read could leave the pool no thread for checkpoints. */
@@ -111,9 +104,7 @@ static void warm(struct member *m)
 {
     m->keys.is_warm = true;
     if (key_paging_may_warm(m->db)) {
-        struct job *job = new_job(m);
-        ((struct keys_job *)job)->warms = true;
-        member_submit(m, job, LANE_APPLY, work_pin, done_pin);
+        prepare(m, true);
     }
 }
 
@@ -139,12 +130,12 @@ void member_keys_tick(struct member *m)
     }
     uint64_t index = member_control(m)->checkpoint_index;
     if (space->size > 0 && member_disk_space_is_tight(m)) {
-        member_submit(m, new_job(m), LANE_POOL, work_drop, done_last);
+        drop_files(m);
     } else if (index != s->prepared_index && may_prepare(m) &&
                (member_may_propose(m) || s->has_paged)) {
         s->prepared_index = index;
         if (key_paging_is_needed(m->db)) {
-            member_submit(m, new_job(m), LANE_APPLY, work_pin, done_pin);
+            prepare(m, false);
         }
     }
 }

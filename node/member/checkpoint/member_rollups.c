@@ -30,18 +30,13 @@ static const unsigned allowed[] = {
 };
 
 struct slice_job {
-    struct job job;
-    struct member *member;
+    struct view_job job;
     struct io *io;
-    struct tsdb_view *view;
     struct rollup_pass pass;
     struct refresh_wakes wakes;
     struct buf body;
     struct err err;
     enum err_code code;
-    /* The slice needs the object store, for which the pool must not wait; LANE_COLD recomputes
-     * it. */
-    bool needs_store;
 };
 
 static void set_state(struct member_rollups *r, enum refresher_state next)
@@ -98,14 +93,11 @@ static void use_slice(struct member *m, const struct slice_job *j)
     }
 }
 
-static void end_slice(struct slice_job *j, bool go)
+static void end_slice(struct view_job *job, bool go)
 {
-    struct member *m = j->member;
+    struct slice_job *j = (struct slice_job *)job;
+    struct member *m = job->member;
     set_state(&m->rollups, REFRESHER_IDLE);
-    if (j->view != NULL) {
-        tsdb_view_unpin(j->view);
-    }
-    member_view_closed(m);
     if (go) {
         use_slice(m, j);
     }
@@ -113,59 +105,36 @@ static void end_slice(struct slice_job *j, bool go)
     mem_free(j);
 }
 
-static void work_slice(struct job *job)
+static void work_slice(struct view_job *job)
 {
     struct slice_job *j = (struct slice_job *)job;
     struct rollup_pass pass = j->pass;
     struct refresh_wakes wakes = j->wakes;
     struct rollup_engine *engine = sql_view_engine_open(j->io);
-    j->code = rollup_refresh_make_within(j->view, engine, &pass, &wakes, &j->body, &j->err);
+    j->code = rollup_refresh_make_within(job->view, engine, &pass, &wakes, &j->body, &j->err);
     sql_view_engine_close(engine);
-    j->needs_store = j->code == ERR_UNAVAILABLE && job->lane == LANE_POOL;
-    if (!j->needs_store) {
+    job->needs_store = j->code == ERR_UNAVAILABLE && job->job.lane == LANE_POOL;
+    if (!job->needs_store) {
         j->pass = pass;
         j->wakes = wakes;
     }
 }
 
-static void done_slice(struct job *job)
+static enum lane note_beginning(struct view_job *job)
 {
-    struct slice_job *j = (struct slice_job *)job;
-    bool go = member_job_ended(j->member, job);
-    if (go && j->needs_store) {
-        member_submit(j->member, job, LANE_COLD, work_slice, done_slice);
-        return;
-    }
-    end_slice(j, go);
-}
-
-static void work_pin(struct job *job)
-{
-    struct slice_job *j = (struct slice_job *)job;
-    j->view = tsdb_view_pin(j->member->db);
-}
-
-static void done_pin(struct job *job)
-{
-    struct slice_job *j = (struct slice_job *)job;
-    if (member_job_ended(j->member, job)) {
-        j->member->rollups.began_ms = j->member->now_ms;
-        member_submit(j->member, job, LANE_POOL, work_slice, done_slice);
-        return;
-    }
-    end_slice(j, false);
+    job->member->rollups.began_ms = job->member->now_ms;
+    return LANE_POOL;
 }
 
 static void begin_slice(struct member *m)
 {
+    static const struct view_job_kind kind = {note_beginning, work_slice, end_slice};
     struct slice_job *j = mem_zalloc(sizeof *j);
-    j->member = m;
     j->io = storage_io(m->storage);
     j->pass = (struct rollup_pass){m->rollups.view_id, m->rollups.series_id};
     j->wakes = m->rollups.wakes;
     set_state(&m->rollups, REFRESHER_COMPUTING);
-    member_view_opened(m);
-    member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+    member_submit_with_view(m, &j->job, &kind);
 }
 
 /* Has the woken series of a spent round retired, and then begins the next round. */

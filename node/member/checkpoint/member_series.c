@@ -25,16 +25,15 @@ enum {
 };
 
 struct sweep_job {
-    struct job job;
-    struct member *member;
+    struct view_job job;
     struct series_sweep *sweep; /* exactly one of these two is set */
     struct retire_search *retiring;
-    struct tsdb_view *view;
 };
 
-static void end_step(struct sweep_job *j, bool go)
+static void end_step(struct view_job *job, bool go)
 {
-    struct member *m = j->member;
+    struct sweep_job *j = (struct sweep_job *)job;
+    struct member *m = job->member;
     struct member_series *s = &m->series;
     bool sweeps = j->sweep != NULL;
     if (sweeps) {
@@ -44,7 +43,6 @@ static void end_step(struct sweep_job *j, bool go)
         s->retiring = j->retiring;
         s->retiring_runs = false;
     }
-    member_view_closed(m);
     mem_free(j);
     if (!go) {
         return;
@@ -65,57 +63,36 @@ static bool is_stopped(void *member)
     return ((struct member *)member)->series.step_stops;
 }
 
-static void work_step(struct job *job)
+static void work_step(struct view_job *job)
 {
     struct sweep_job *j = (struct sweep_job *)job;
     if (j->sweep != NULL) {
         struct cold_wait before =
-            cold_wait_set((struct cold_wait){cold_wait_is_forbidden(), is_stopped, j->member});
-        series_sweep_step(j->sweep, j->member->db, j->view, STEP_SERIES);
+            cold_wait_set((struct cold_wait){cold_wait_is_forbidden(), is_stopped, job->member});
+        series_sweep_step(j->sweep, job->member->db, job->view, STEP_SERIES);
         (void)cold_wait_set(before);
     } else {
-        retire_search_step(j->retiring, j->member->db, j->view, STEP_SERIES);
+        retire_search_step(j->retiring, job->member->db, job->view, STEP_SERIES);
     }
-    tsdb_view_unpin(j->view);
 }
 
-static void done_step(struct job *job)
+static enum lane choose_lane(struct view_job *job)
 {
-    struct sweep_job *j = (struct sweep_job *)job;
-    end_step(j, member_job_ended(j->member, job));
+    bool sweeps = ((struct sweep_job *)job)->sweep != NULL;
+    return sweeps && tier_state_part_count(tier_state_of(job->view->version)) > 0 ? LANE_COLD
+                                                                                  : LANE_POOL;
 }
 
-static void work_pin(struct job *job)
-{
-    struct sweep_job *j = (struct sweep_job *)job;
-    j->view = tsdb_view_pin(j->member->db);
-}
-
-static void done_pin(struct job *job)
-{
-    struct sweep_job *j = (struct sweep_job *)job;
-    if (member_job_ended(j->member, job)) {
-        bool needs_store =
-            j->sweep != NULL && tier_state_part_count(tier_state_of(j->view->version)) > 0;
-        member_submit(j->member, job, needs_store ? LANE_COLD : LANE_POOL, work_step, done_step);
-        return;
-    }
-    if (j->view != NULL) {
-        tsdb_view_unpin(j->view);
-    }
-    end_step(j, false);
-}
+static const struct view_job_kind step_kind = {choose_lane, work_step, end_step};
 
 static void begin_step(struct member *m)
 {
     struct sweep_job *j = mem_zalloc(sizeof *j);
-    j->member = m;
     j->sweep = m->series.sweep;
     m->series.sweep = NULL;
     m->series.step_running = true;
     m->series.step_stops = false;
-    member_view_opened(m);
-    member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+    member_submit_with_view(m, &j->job, &step_kind);
 }
 
 /* Whether to search for empty series now. Fast growth ends the pause early. Otherwise series churn
@@ -152,12 +129,10 @@ static void tick_retiring(struct member *m)
         s->retiring_ms = m->now_ms;
     }
     struct sweep_job *j = mem_zalloc(sizeof *j);
-    j->member = m;
     j->retiring = s->retiring;
     s->retiring = NULL;
     s->retiring_runs = true;
-    member_view_opened(m);
-    member_submit(m, &j->job, LANE_APPLY, work_pin, done_pin);
+    member_submit_with_view(m, &j->job, &step_kind);
 }
 
 static void watch_memory(struct member *m)

@@ -24,13 +24,11 @@ static const unsigned allowed[] = {
 };
 
 struct refused_write {
-    struct job job;
-    struct member *member;
+    struct view_job job;
     struct refused_write *next;
     uint64_t token; /* the token of the write's request */
     size_t size;
     atomic_bool is_cancelled;
-    struct tsdb_view *view;
     struct buf encoded; /* the command; empty before the first read */
     struct buf steps;   /* recall steps to propose before the write; empty: the write is ready */
     enum err_code code;
@@ -99,7 +97,7 @@ static enum err_code put_in_front(struct refused_write *w, struct command comman
 {
     command.body = recall_strip(command.body);
     size_t room = TRANSACTION_SIZE_MAX - command.body.size;
-    enum err_code code = recall_make(w->view, &command, room + 1, &w->steps, &w->err);
+    enum err_code code = recall_make(w->job.view, &command, room + 1, &w->steps, &w->err);
     if (code == ERR_OK && w->steps.size > room) {
         code = err_set(&w->err, ERR_RANGE,
                        "the transaction and the cold rows that it changes take more than %d MiB: "
@@ -121,7 +119,7 @@ static bool is_cancelled(void *write)
     return atomic_load(&((struct refused_write *)write)->is_cancelled);
 }
 
-static void work_read(struct job *job)
+static void work_read(struct view_job *job)
 {
     struct refused_write *w = (struct refused_write *)job;
     if (w->encoded.size == 0) {
@@ -134,10 +132,8 @@ static void work_read(struct job *job)
     buf_reset(&w->steps);
     w->code = has_snapshot(&command)
                   ? put_in_front(w, command)
-                  : recall_make(w->view, &command, STEPS_SIZE, &w->steps, &w->err);
+                  : recall_make(w->job.view, &command, STEPS_SIZE, &w->steps, &w->err);
     (void)cold_wait_set(before);
-    tsdb_view_unpin(w->view);
-    w->view = NULL;
 }
 
 /* --- the queue --- */
@@ -183,13 +179,15 @@ static void fail_all(struct member_recall *x, const char *text)
     }
 }
 
-static void work_pin(struct job *job)
+static enum lane choose_lane(struct view_job *job)
 {
-    struct refused_write *w = (struct refused_write *)job;
-    w->view = tsdb_view_pin(w->member->db);
+    (void)job;
+    return LANE_COLD;
 }
 
-static void done_pin(struct job *job);
+static void end_read(struct view_job *job, bool go);
+
+static const struct view_job_kind read_kind = {choose_lane, work_read, end_read};
 
 static void start_next_recall(struct member *m)
 {
@@ -205,9 +203,8 @@ static void start_next_recall(struct member *m)
     }
     if (x->first != NULL) {
         set_state(x, RECALL_READING);
-        member_view_opened(m);
         atomic_store(&x->first->is_cancelled, false);
-        member_submit(m, &x->first->job, LANE_APPLY, work_pin, done_pin);
+        member_submit_with_view(m, &x->first->job, &read_kind);
     }
 }
 
@@ -257,36 +254,16 @@ static void use_steps(struct member *m, struct refused_write *w, struct member_r
     }
 }
 
-static void end_read(struct refused_write *w, bool go)
+static void end_read(struct view_job *job, bool go)
 {
-    struct member *m = w->member;
+    struct member *m = job->member;
     struct member_request *r = first_request(&m->proposer.recall);
-    member_view_closed(m);
     if (go && r != NULL) {
-        use_steps(m, w, r);
+        use_steps(m, (struct refused_write *)job, r);
     } else {
         set_state(&m->proposer.recall, RECALL_IDLE);
     }
     start_next_recall(m);
-}
-
-static void done_read(struct job *job)
-{
-    struct refused_write *w = (struct refused_write *)job;
-    end_read(w, member_job_ended(w->member, job));
-}
-
-static void done_pin(struct job *job)
-{
-    struct refused_write *w = (struct refused_write *)job;
-    if (member_job_ended(w->member, job)) {
-        member_submit(w->member, job, LANE_COLD, work_read, done_read);
-        return;
-    }
-    if (w->view != NULL) {
-        tsdb_view_unpin(w->view);
-    }
-    end_read(w, false);
 }
 
 bool member_recall_take(struct member *m, const struct logged_command *command,
@@ -303,7 +280,6 @@ bool member_recall_take(struct member *m, const struct logged_command *command,
         return false;
     }
     struct refused_write *w = mem_zalloc(sizeof *w + (command->entry_count * sizeof(void *)));
-    w->member = m;
     w->token = r->token = member_next_token(m);
     w->size = size;
     w->position = command->position;
