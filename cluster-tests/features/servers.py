@@ -47,6 +47,8 @@ class Servers(contextlib.ExitStack):
         self.cluster, self.backups = cluster, os.path.join(cluster.folder, "backups")
         os.mkdir(self.backups)
         cluster.flags.append(f"--backup-dirs={self.backups}")
+        # One node is enough, because all have the same state. The others keep their usual timing.
+        cluster.variables[self.count - 1] = {"TIDEMARK_TEST_AUDIT": "true"}
         for node in range(self.count):
             cluster.programs = self.old if self.old and node == 0 else self.programs
             cluster.start(node)

@@ -97,6 +97,7 @@ struct config {
     bool wal_segment_size_given;
     bool test_small_segments; /* not in --help: lets tests have segments of 64 KiB */
     bool test_paged_keys;     /* not in --help: small indexes are paged too */
+    bool test_audit;          /* not in --help: checks the whole state after each entry */
     bool test_parallel;       /* not in --help: small queries use several threads too */
     /* Not in --help: memory limit of all SQL statements together; 0: the default. */
     uint64_t test_sql_memory;

@@ -225,6 +225,8 @@ static const struct config_option options[] = {
      .help = "lets small queries use several threads too", .hidden = true, .exact_variable = true},
     {"test-paged-keys", OPTION_SWITCH, FIELD(test_paged_keys), .fallback = "false",
      .help = "keeps small indexes on the disk too", .hidden = true, .exact_variable = true},
+    {"test-audit", OPTION_SWITCH, FIELD(test_audit), .fallback = "false",
+     .help = "checks the whole state after each entry", .hidden = true, .exact_variable = true},
     {"test-alert-speed", OPTION_NUMBER, FIELD(test_alert_speed), .min = 1, .max = 1000,
      .fallback_help = "1", .help = "divides the waiting times of health alerts", .hidden = true,
      .exact_variable = true},

@@ -110,6 +110,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .cluster_version_new =
             c->test_cluster_version != 0 ? (uint32_t)c->test_cluster_version : CLUSTER_VERSION_MAX,
         .pages_all_keys = c->test_paged_keys,
+        .audits_state = c->test_audit,
         .log_keep = c->test_log_keep,
         .rows_size_max = h->options->rows_size_max,
         .series_budget = h->options->series_budget,

@@ -101,6 +101,7 @@ struct member_options {
     const char *archive_dir;                    /* NULL or "": none */
     const struct object_stores *archive_stores; /* borrowed; set if archive_dir is a URL */
     bool archive_command_allowed;
+    bool audits_state;   /* for tests: state_audit() follows each entry */
     bool pages_all_keys; /* for tests: small indexes are paged too */
     struct member_tier_options tier;
     /* Tiering rules that a test disables in the member and the tsdb: enum tier_weaken. */

@@ -78,6 +78,7 @@ struct member_config {
     uint32_t cluster_version_new;
     uint32_t cluster_version_max;
     uint64_t log_keep;
+    bool audits_state;
     bool pages_all_keys;
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;

@@ -148,6 +148,7 @@ static const struct sample samples[] = {
     {"test-small-segments", {"true", "false", "true"}, true},
     {"test-parallel", {"true", "false", "true"}, true},
     {"test-paged-keys", {"true", "false", "true"}, true},
+    {"test-audit", {"true", "false", "true"}, true},
     {"test-alert-speed", {"1", "2", "3"}, true},
     {"alertmanager", {"a=http://h", "b=http://h", "c=http://h"}, false},
     {"webhook", {"a=http://h", "b=http://h", "c=http://h"}, false},

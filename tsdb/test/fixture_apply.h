@@ -3,6 +3,7 @@
 #ifndef TIDEMARK_TSDB_TEST_FIXTURE_APPLY_H
 #define TIDEMARK_TSDB_TEST_FIXTURE_APPLY_H
 
+#include "tsdb/state/state_audit.h"
 #include "tsdb/test/fixture_request.h"
 
 /* --- applying --- */
@@ -15,6 +16,10 @@ UNUSED_OK static enum err_code apply_entry(struct fixture *f, struct bytes entry
         f->index++;
         if (f->results.count > 0) {
             f->result = f->results.items[0];
+        }
+        if (f->audits && state_audit(f->db, NULL, &f->err) != ERR_OK) {
+            f->audits = false;
+            EXPECT_STR(f->err.text, "");
         }
     }
     return code;

@@ -36,7 +36,8 @@ struct fixture {
     struct tsdb_result result; /* of the last command */
     struct buf text;           /* of the last scan */
     struct err err;
-    /* For open_at(). */
+    bool audits; /* state_audit() follows each entry */
+                 /* For open_at(). */
     struct cold_store *cold;
     unsigned tier_weaken;
     bool ignores_keys;

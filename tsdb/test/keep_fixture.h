@@ -42,6 +42,7 @@ UNUSED_OK static void start_keeping(struct fixture *f)
 UNUSED_OK static struct fixture open_keeping(void)
 {
     struct fixture f = fixture_open(false);
+    f.audits = true;
     start_keeping(&f);
     put_value(&f, "a", 5, 1);
     put_value(&f, "a", 15, 2);

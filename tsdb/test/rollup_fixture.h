@@ -72,6 +72,7 @@ UNUSED_OK static void add_view(struct fixture *f, const char *name, uint64_t id,
 UNUSED_OK static struct fixture open_source(void)
 {
     struct fixture f = fixture_open(false);
+    f.audits = true;
     EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_3));
     return f;
 }

@@ -107,6 +107,7 @@ TEST(rollup_reader, stored_and_computed_buckets_agree_in_random_histories)
     static const char *const rules[] = {"override", "merge", "discard"};
     for (uint64_t seed = 1; seed <= SEEDS; seed++) {
         struct history h = {.f = open_views(), .random = random_seeded(seed), .now = 1000};
+        h.f.audits = false; /* the test makes the same comparison, with more ranges */
         add_view(&h.f, "odd", COARSE + 1, SOURCE_ID, 7);
         EXPECT_OK(set_setting(&h.f, "ts.dedup.rule", rules[seed % 3]));
         EXPECT_OK(retain(&h.f, RETENTION));

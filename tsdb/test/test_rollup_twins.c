@@ -11,6 +11,7 @@ static struct fixture open_retired(unsigned weaken)
 {
     struct fixture f = open_frozen();
     f.db->weaken = weaken;
+    f.audits = weaken == 0;
     allow_retiring(&f);
     retire_all(&f);
     EXPECT_UINT(tsdb_series_memory(f.db), 0);
@@ -71,6 +72,7 @@ TEST(rollup_twins, deleting_frozen_buckets_wakes_no_twin_even_without_room_for_a
 {
     for (unsigned deletes = 0; deletes <= LIMIT_TOMBSTONES; deletes += LIMIT_TOMBSTONES) {
         struct fixture f = open_retired(0);
+        f.audits = deletes == 0; /* each audit would read all tombstones */
         for (unsigned i = 0; i < deletes; i++) {
             EXPECT_OK(delete_rows(&f, NULL, NULL, 1000, 1001));
         }

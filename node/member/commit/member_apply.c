@@ -12,7 +12,9 @@
 #include "node/member/kept/member_kept.h"
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
+#include "sql/states/view_engine.h"
 #include "tsdb/kept/kept_search.h"
+#include "tsdb/state/state_audit.h"
 #include "tsdb/tsdb_parsed.h"
 #include "tsdb/tsdb_series.h"
 
@@ -99,6 +101,18 @@ static bool is_large(const struct apply_batch *b)
     return large;
 }
 
+static void audit_state(const struct member *m, uint64_t index)
+{
+    struct io *io = storage_io(m->storage);
+    struct rollup_engine *engines[] = {sql_view_engine_open(io), sql_view_engine_open(io)};
+    struct err e;
+    if (state_audit(m->db, engines, &e) != ERR_OK) {
+        PANIC("the state is wrong after entry %" PRIu64 ": %s", index, e.text);
+    }
+    sql_view_engine_close(engines[0]);
+    sql_view_engine_close(engines[1]);
+}
+
 static void work_apply(struct job *job)
 {
     struct apply_batch *b = (struct apply_batch *)job;
@@ -130,6 +144,9 @@ static void work_apply(struct job *job)
         case ENTRY_CHANGE:
             tsdb_apply_configuration(db, entry->index, entry->term, entry_payload(entry));
             break;
+        }
+        if (b->member->options.audits_state && b->code == ERR_OK) {
+            audit_state(b->member, entry->index);
         }
     }
     kept_search_collect(db, NULL);

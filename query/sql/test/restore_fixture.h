@@ -59,6 +59,7 @@ UNUSED_OK static struct session_client *restore_fixture_open(struct restore_fixt
                                                              const char *statements)
 {
     struct session_client *c = tables_fixture_open_at(&f->session, 5);
+    f->session.node.store.audits = true;
     f->backups.open = open_backup;
     c->session->backend.backups = &f->backups;
     PREPARE(c, "SET client_min_messages = warning");
