@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "proto/clock_change.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
@@ -59,7 +60,7 @@ static size_t find_run(struct write_batch *w, size_t at)
         }
         /* Another core has parsed the batch, so its keys are not in this core's cache either. */
         if (at + SERIES_PREFETCH_DISTANCE < w->series_count) {
-            series_prefetch_bytes(s[SERIES_PREFETCH_DISTANCE].key);
+            prefetch_bytes(s[SERIES_PREFETCH_DISTANCE].key);
         }
         s->series = series;
     }

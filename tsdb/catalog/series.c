@@ -13,6 +13,7 @@
 #include "tsdb/core/index_map.h"
 #include "tsdb/core/stable_array.h"
 
+#include "base/prefetch.h"
 #include <stdlib.h>
 
 _Static_assert(VGROUP_COUNT <= 8, "a series has three bits for its VGroup");
@@ -212,20 +213,9 @@ void series_set_prefetch(const struct series_set *s, uint64_t hash)
     index_map_prefetch(&s->by_key, hash);
 }
 
-void series_prefetch_bytes(struct bytes b)
-{
-    enum { CACHE_LINE_SIZE = 64, PREFETCHED_SIZE_MAX = 576 };
-    uintptr_t end =
-        (uintptr_t)b.data + (b.size < PREFETCHED_SIZE_MAX ? b.size : PREFETCHED_SIZE_MAX);
-    for (uintptr_t at = (uintptr_t)b.data / CACHE_LINE_SIZE * CACHE_LINE_SIZE; at < end;
-         at += CACHE_LINE_SIZE) {
-        __builtin_prefetch((const void *)at);
-    }
-}
-
 void series_prefetch(const struct series *s, size_t key_size)
 {
-    series_prefetch_bytes(bytes_of(s, sizeof *s + key_size));
+    prefetch_bytes(bytes_of(s, sizeof *s + key_size));
 }
 
 static bool is_any(const void *item, const void *key)

@@ -178,8 +178,6 @@ struct series_annex *series_set_annex(struct series_set *s, const struct series_
 
 /* Prefetches a series whose key has about 'key_size' bytes. */
 void series_prefetch(const struct series *s, size_t key_size);
-/* The same for a key that is not in a series. */
-void series_prefetch_bytes(struct bytes b);
 /* Returns the encoded tags of a series as of log index 'index'. Pass the index of a pinned view, or
  * UINT64_MAX on the apply lane. */
 struct bytes series_tags(const struct series *s, uint64_t index);
