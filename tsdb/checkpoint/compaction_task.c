@@ -178,16 +178,14 @@ static struct merge_part *look_at_newest(const struct compaction_rules *rules,
 
 /* Chooses the VGroup with the most new parts to merge, or else a part of which half has expired or
  * was dropped. */
-static struct part_choice find_merge(const struct merge_state *s)
+static struct part_choice find_merge(const struct merge_state *s,
+                                     const struct compaction_rules *rules)
 {
     struct part_choice newest = {0};
     struct part_choice worn = {0};
-    struct compaction_rules rules;
-    compaction_rules_init(&rules, s->catalog,
-                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         size_t count = count_usable(s, i);
-        struct merge_part *parts = look_at_newest(&rules, &s->parts[i], count);
+        struct merge_part *parts = look_at_newest(rules, &s->parts[i], count);
         size_t joined = compaction_count_newest(parts, count);
         if (joined > newest.count) {
             newest = (struct part_choice){.vgroup = i, .count = joined};
@@ -196,15 +194,15 @@ static struct part_choice find_merge(const struct merge_state *s)
         if (found < count && worn.count == 0) {
             worn = (struct part_choice){.vgroup = i, .first = found, .count = 1};
         }
-        worn = worn.count > 0 ? worn : find_worn_behind(s, &rules, i, count);
+        worn = worn.count > 0 ? worn : find_worn_behind(s, rules, i, count);
         mem_free(parts);
     }
-    compaction_rules_deinit(&rules);
     return newest.count > 0 ? newest : worn;
 }
 
 /* Finds the wasteful part whose rewrite frees the most, if that is more than 'c' reads. */
-static struct part_choice find_wasteful(const struct merge_state *s, struct part_choice c)
+static struct part_choice find_wasteful(const struct merge_state *s,
+                                        const struct compaction_rules *rules, struct part_choice c)
 {
     struct part_choice found = {0};
     if (catalog_cluster_version(s->catalog) < CLUSTER_VERSION_5) {
@@ -214,14 +212,12 @@ static struct part_choice find_wasteful(const struct merge_state *s, struct part
     for (size_t i = c.first; i < c.first + c.count; i++) {
         most += part_info(s->parts[c.vgroup].items[i])->size;
     }
-    struct compaction_rules rules;
-    compaction_rules_init(&rules, s->catalog, 1);
     for (unsigned i = 0; i < VGROUP_COUNT; i++) {
         for (size_t j = 0; j < s->parts[i].count; j++) {
             const struct part *p = s->parts[i].items[j];
             uint64_t size = part_info(p)->size;
             uint64_t waste = size > most && merge_state_allows(s, p)
-                                 ? compaction_waste(&rules, size, part_extents(p))
+                                 ? compaction_waste(rules, size, part_extents(p))
                                  : 0;
             if (waste > most) {
                 found = (struct part_choice){.vgroup = i, .first = j, .count = 1};
@@ -229,25 +225,22 @@ static struct part_choice find_wasteful(const struct merge_state *s, struct part
             }
         }
     }
-    compaction_rules_deinit(&rules);
     return found;
 }
 
 /* Finds the parts that a load has left in a VGroup for which this checkpoint wrote none. Sets
  * *is_awaited if only new rows prevent that. */
-static struct part_choice find_quiet(const struct merge_state *s, bool *is_awaited)
+static struct part_choice find_quiet(const struct merge_state *s,
+                                     const struct compaction_rules *rules, bool *is_awaited)
 {
     struct part_choice found = {0};
     if (catalog_cluster_version(s->catalog) < CLUSTER_VERSION_5) {
         return found;
     }
-    struct compaction_rules rules;
-    compaction_rules_init(&rules, s->catalog,
-                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
     for (unsigned i = 0; i < VGROUP_COUNT && found.count == 0; i++) {
         size_t count = count_usable(s, i);
         count = count < LIMIT_PARTS_PER_VGROUP ? count : LIMIT_PARTS_PER_VGROUP;
-        struct merge_part *parts = look_at_newest(&rules, &s->parts[i], count);
+        struct merge_part *parts = look_at_newest(rules, &s->parts[i], count);
         count = compaction_count_quiet(parts, count);
         mem_free(parts);
         if (count > 0) {
@@ -255,7 +248,6 @@ static struct part_choice find_quiet(const struct merge_state *s, bool *is_await
             found = (struct part_choice){.vgroup = i, .count = *is_awaited ? 0 : count};
         }
     }
-    compaction_rules_deinit(&rules);
     return found;
 }
 
@@ -297,7 +289,10 @@ static int compare_tables(const void *a, const void *b)
 
 struct compaction_task compaction_task_choose(const struct merge_state *s)
 {
-    struct part_choice c = find_merge(s);
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, s->catalog,
+                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
+    struct part_choice c = find_merge(s, &rules);
     struct compaction_task t = {0};
     if (c.count < 2 * LIMIT_PARTS_PER_VGROUP) {
         struct part_choice urgent = vacuum_plan_choose(s);
@@ -305,13 +300,14 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
             urgent = find_undeleted(s); /* otherwise new deletes would soon be refused */
         }
         urgent = urgent.count > 0 ? urgent : find_thawed(s);
-        urgent = urgent.count > 0 ? urgent : find_wasteful(s, c);
+        urgent = urgent.count > 0 ? urgent : find_wasteful(s, &rules, c);
         if (urgent.count > 0) {
             c = urgent;
         }
     }
     c = c.count > 0 ? c : find_unconverted(s);
-    c = c.count > 0 ? c : find_quiet(s, &t.awaits_quiet);
+    c = c.count > 0 ? c : find_quiet(s, &rules, &t.awaits_quiet);
+    compaction_rules_deinit(&rules);
     if (c.count == 0) {
         return t;
     }
