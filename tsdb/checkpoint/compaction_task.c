@@ -331,6 +331,17 @@ struct compaction_task compaction_task_choose(const struct merge_state *s)
     return t;
 }
 
+bool compaction_task_awaits_quiet(const struct merge_state *s)
+{
+    bool is_awaited = false;
+    struct compaction_rules rules;
+    compaction_rules_init(&rules, s->catalog,
+                          settings_value(s->settings, SETTING_KEY_PARTITION_INTERVAL));
+    (void)find_quiet(s, &rules, &is_awaited);
+    compaction_rules_deinit(&rules);
+    return is_awaited;
+}
+
 /* --- copying and inspecting a task --- */
 
 void compaction_task_deinit(struct compaction_task *t)

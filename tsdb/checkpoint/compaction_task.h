@@ -87,6 +87,8 @@ bool merge_state_allows(const struct merge_state *s, const struct part *p);
 /* Chooses the most useful merge. The caller owns the task, whose index is 0 if there is nothing to
  * merge. */
 struct compaction_task compaction_task_choose(const struct merge_state *s);
+/* Derives 'awaits_quiet' again for a loaded checkpoint without a task. It reads neither the tombstones nor the vacuum. */
+bool compaction_task_awaits_quiet(const struct merge_state *s);
 void compaction_task_deinit(struct compaction_task *t);
 struct compaction_task compaction_task_copy(const struct compaction_task *t);
 /* Returns whether none of the task's tables was altered or dropped since the task was planned. */

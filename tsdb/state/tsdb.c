@@ -122,6 +122,21 @@ static enum err_code open_parts(struct tsdb *db, struct manifest *m, bool is_exc
     return code;
 }
 
+static bool awaits_quiet_merge(const struct version *v)
+{
+    struct part_list lists[VGROUP_COUNT];
+    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
+        lists[i] = (struct part_list){v->parts->items[i], v->parts->counts[i]};
+    }
+    const struct lost_parts none = {0};
+    return compaction_task_awaits_quiet(&(struct merge_state){.index = v->parts->index,
+                                                              .parts = lists,
+                                                              .catalog = v->catalog,
+                                                              .settings = v->settings,
+                                                              .tier = tier_state_of(v),
+                                                              .lost = &none});
+}
+
 /* Moves the contents of a loaded manifest into 'db'. */
 static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts,
                   struct tier_state *tier)
@@ -150,6 +165,7 @@ static void adopt(struct tsdb *db, struct manifest *m, struct part_set *parts,
                                                  .tombstones = m->tombstones,
                                                  .tier = tier,
                                                  .active = memory});
+    m->merge.awaits_quiet = m->merge.index == 0 && awaits_quiet_merge(db->versions.current);
     db_begin_merge(db, &m->merge, parts, m->catalog, m->tombstones);
     m->sessions = NULL;
     m->nodes = (struct nodes){0};

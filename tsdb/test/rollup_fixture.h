@@ -109,8 +109,9 @@ UNUSED_OK static void put_value(struct fixture *f, const char *host, int64_t tim
     EXPECT_OK(put(f, tags, row));
 }
 
-/* Rows with the value 1 at the times 0, step, 2 * step ... */
-UNUSED_OK static void put_many(struct fixture *f, const char *host, size_t count, size_t step)
+/* Rows with the value 1 at the times first, first + step ... */
+UNUSED_OK static void put_many_from(struct fixture *f, const char *host, size_t first, size_t count,
+                                    size_t step)
 {
     struct write_builder b;
     struct buf request = {0};
@@ -121,7 +122,7 @@ UNUSED_OK static void put_many(struct fixture *f, const char *host, size_t count
     struct built_column *value = write_builder_add_column(&b, bytes_str("i"), VALUE_INT64);
     for (size_t i = 0; i < count; i++) {
         write_builder_put_tag(&b, bytes_str(host));
-        write_builder_put_word(&b, time, i * step);
+        write_builder_put_word(&b, time, first + (i * step));
         write_builder_put_word(&b, value, 1);
         write_builder_end_row(&b);
     }
@@ -129,6 +130,11 @@ UNUSED_OK static void put_many(struct fixture *f, const char *host, size_t count
     EXPECT_OK(apply_body(f, COMMAND_WRITE, buf_bytes(&request)));
     write_builder_deinit(&b);
     buf_deinit(&request);
+}
+
+UNUSED_OK static void put_many(struct fixture *f, const char *host, size_t count, size_t step)
+{
+    put_many_from(f, host, 0, count, step);
 }
 
 UNUSED_OK static enum err_code retain_view(struct fixture *f, const char *name, uint64_t ms)

@@ -3,6 +3,7 @@
 
 #include "testkit/test.h"
 #include "tsdb/test/fixture.h"
+#include "tsdb/test/rollup_fixture.h"
 
 /* With the tables d.m and d.n, which have the ids 1 and 2. */
 static struct catalog *two_tables(struct fixture *f)
@@ -70,4 +71,20 @@ TEST(compaction_task, is_read_as_it_was_written_and_refused_when_cut)
         compaction_task_deinit(&read);
     }
     buf_deinit(&b);
+}
+
+TEST(compaction_task, a_restart_still_awaits_the_merge_of_a_quiet_vgroup)
+{
+    struct fixture f = fixture_open(false);
+    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_5));
+    for (unsigned parts = 1; parts <= 4; parts++) {
+        for (size_t first = 0; first < 500000; first += 50000) {
+            put_many_from(&f, "a", first, 50000, 1);
+        }
+        EXPECT_OK(checkpoint(&f, NULL));
+        tsdb_close(f.db);
+        REQUIRE_OK(open_at(&f, f.index));
+        EXPECT(tsdb_compaction_awaits_quiet(f.db) == (parts == 4));
+    }
+    fixture_close(&f);
 }
