@@ -5,6 +5,7 @@
 #include "base/mem.h"
 #include "base/sorted.h"
 #include "proto/tidemark/log/v1/log.fields.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/catalog/tag_values.h"
 #include "tsdb/ended/ended_retag.h"
 
@@ -95,11 +96,9 @@ bool id_selection_has(const struct id_selection *s, uint64_t id)
 struct series *id_selection_next_in_memory(const struct id_selection *s,
                                            const struct series_set *set, size_t *position)
 {
-    size_t active = series_set_count(set);
-    for (size_t end = active + series_set_woken_count(set, UINT64_MAX); *position < end;) {
-        size_t i = (*position)++;
-        struct series *series =
-            i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
+    const struct resident_series all = resident_series_of(set, UINT64_MAX);
+    while (*position < all.count) {
+        struct series *series = resident_series_at(&all, (*position)++);
         if (id_selection_has(s, series->id)) {
             return series;
         }

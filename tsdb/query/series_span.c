@@ -63,6 +63,16 @@ void series_span_add_memory(struct series_span *x, const struct memory_series *s
     }
 }
 
+void series_span_add_resident(struct series_span *x, const struct tsdb_view *v,
+                              const struct series *s)
+{
+    struct view_memory memory[VIEW_MEMORY_MAX];
+    size_t count = view_find_memory(v, s, memory);
+    for (size_t i = 0; i < count; i++) {
+        series_span_add_memory(x, memory[i].rows, memory[i].index);
+    }
+}
+
 /* Returns the extent of the request's table in a part, or NULL if there is none or it lies outside
  * the request's time range. */
 static const struct extent *find_extent(const struct part *p, const struct scan_request *r)
@@ -138,11 +148,7 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
     uint64_t looked = count;
     for (size_t i = 0; i < count; i++) {
         const struct series *s = series[i];
-        struct view_memory memory[VIEW_MEMORY_MAX];
-        size_t memory_count = view_find_memory(v, s, memory);
-        for (size_t j = 0; j < memory_count; j++) {
-            series_span_add_memory(x, memory[j].rows, memory[j].index);
-        }
+        series_span_add_resident(x, v, s);
         looked += count > MANY_SERIES ? 0 : add_parts(x, v, r, s);
     }
     for (unsigned i = 0; i < VGROUP_COUNT && count > MANY_SERIES; i++) {

@@ -29,6 +29,9 @@ uint64_t series_span_add(struct series_span *x, const struct tsdb_view *v,
 uint64_t series_span_rows_within(const struct series_span *x, int64_t from, int64_t until);
 /* Adds a series' rows in one memory table, as of log index 'index', to the span. */
 void series_span_add_memory(struct series_span *x, const struct memory_series *s, uint64_t index);
+/* The same for all memory tables of the view. */
+void series_span_add_resident(struct series_span *x, const struct tsdb_view *v,
+                              const struct series *s);
 /* Finds where to start reading to get a series' newest row at or before 'until'. *from is the time
  * of that row, or if that is unknown, the first time of its block. Returns false if there is no
  * such row. */

@@ -6,6 +6,7 @@
 #include "base/text/duration.h"
 #include "base/text/utc_text.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/rollup/rollup.h"
@@ -96,18 +97,11 @@ static bool parts_may_have(const struct tsdb_view *v, const struct table *store,
 static bool memory_may_have(const struct tsdb_view *v, const struct table *store, int64_t from,
                             int64_t until)
 {
-    size_t active = view_series_count(v, store);
-    size_t count = active + series_set_woken_count(store->series, v->index);
-    bool may_have = count > SEARCHED_TWINS_MAX;
-    for (size_t i = 0; i < count && !may_have; i++) {
-        struct view_memory memory[VIEW_MEMORY_MAX];
+    const struct resident_series twins = resident_series_of(store->series, v->index);
+    bool may_have = twins.count > SEARCHED_TWINS_MAX;
+    for (size_t i = 0; i < twins.count && !may_have; i++) {
         struct series_span x = {0};
-        const struct series *twin = i < active
-                                        ? series_set_at(store->series, i)
-                                        : series_set_woken(store->series, i - active)->series;
-        for (size_t k = view_find_memory(v, twin, memory); k-- > 0;) {
-            series_span_add_memory(&x, memory[k].rows, memory[k].index);
-        }
+        series_span_add_resident(&x, v, resident_series_at(&twins, i));
         may_have = series_span_rows_within(&x, from, until) > 0;
     }
     return may_have;

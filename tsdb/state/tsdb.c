@@ -13,6 +13,7 @@
 #include "tsdb/apply/definitions.h"
 #include "tsdb/apply/gap_recall.h"
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/checkpoint/compaction.h"
@@ -506,7 +507,7 @@ static uint64_t count_twins(const struct version *v)
     for (size_t i = 0; v->rollups != NULL && i < catalog_list_count(v->catalog, CATALOG_ROLLUPS);
          i++) {
         const struct table *t = catalog_list_at(v->catalog, CATALOG_ROLLUPS, i);
-        count += series_set_count(t->series) + series_set_woken_count(t->series, UINT64_MAX);
+        count += resident_series_of(t->series, UINT64_MAX).count;
     }
     return count;
 }

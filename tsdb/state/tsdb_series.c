@@ -5,6 +5,7 @@
 
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/quota.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/series/retirement.h"
 #include "tsdb/series/series_growth.h"
 #include "tsdb/state/db.h"
@@ -90,9 +91,8 @@ static bool is_copy_large(const struct tsdb *db, const struct version *v, const 
     if (original == NULL || tsdb_series_budget(db) == 0) {
         return false;
     }
-    size_t count = series_set_count(t->series) + series_set_woken_count(t->series, UINT64_MAX);
-    size_t kept =
-        series_set_count(original->series) + series_set_woken_count(original->series, UINT64_MAX);
+    size_t count = resident_series_of(t->series, UINT64_MAX).count;
+    size_t kept = resident_series_of(original->series, UINT64_MAX).count;
     return count > kept && series_usage_memory((struct series_usage){
                                count - kept, series_set_size(t->series) / count * (count - kept)}) >
                                tsdb_series_budget(db) / 8;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/row_key.h"
@@ -263,11 +264,10 @@ static enum err_code check_former_series(struct search *s, const struct series_s
     }
     struct hidden range = {0, change->first, change->last};
     const struct ended_set *ended = series_set_ended(t->series);
-    size_t active = series_set_count_at(t->series, s->before->index);
-    size_t count = active + series_set_woken_count(t->series, s->before->index);
+    const struct resident_series all = resident_series_of(t->series, s->before->index);
     enum err_code code = ERR_OK;
-    for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        const struct series *series = series_in_memory(t->series, active, i);
+    for (size_t i = 0; i < all.count && code == ERR_OK; i++) {
+        const struct series *series = resident_series_at(&all, i);
         const struct target x = {change->table, series, series, {&range, 1}, false};
         if (covers(change, series->id) && series_set_find(set, series->hash, series->key) == NULL) {
             code = check_rows(s, &x, e);

@@ -7,7 +7,7 @@
 #include "sql/access/sql_rights.h"
 #include "sql/core/sql_guard.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/catalog/series.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/core/index_map.h"
 #include "tsdb/metrics/metric_labels.h"
 #include "tsdb/metrics/metric_tables.h"
@@ -84,13 +84,10 @@ static void count_table(struct counter *k, const struct table *t)
     if (table_find_tag(t, bytes_str(metric_tag_name(METRIC_TAG_NAME)), 0) == SIZE_MAX) {
         return; /* the table only has the name of a table of metrics */
     }
-    size_t active = series_set_count(t->series);
-    size_t count = active + series_set_woken_count(t->series, UINT64_MAX);
-    for (size_t i = 0; i < count && sql_continue(c); i++) {
+    const struct resident_series all = resident_series_of(t->series, UINT64_MAX);
+    for (size_t i = 0; i < all.count && sql_continue(c); i++) {
         struct bytes tags[METRIC_TAG_COUNT];
-        const struct series *s = i < active ? series_set_at(t->series, i)
-                                            : series_set_woken(t->series, i - active)->series;
-        sql_read_metric_tags(t, s->key, tags);
+        sql_read_metric_tags(t, resident_series_at(&all, i)->key, tags);
         count_series(k, tags);
     }
 }
