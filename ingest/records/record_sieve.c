@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "ingest/records/record_parts.h"
 #include "sql/constraints/key_checks.h"
+#include "sql/core/sql_stop.h"
 #include "sql/dml/row_rules.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/query/key_lookup.h"

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counts distinct tag values by their hashes, of which it keeps a bounded sample. */
-#include "tsdb/query/tag_census.h"
 #include "base/mem.h"
 #include "tsdb/core/id_array.h"
 #include "tsdb/ended/ended_scan.h"
+#include "tsdb/query/table_statistics.h"
 
 enum { HASHES_MAX = 256 * 1024, STOP_SERIES = 4096 };
 
@@ -43,8 +43,8 @@ static void add_key(const struct table *t, struct bytes key, struct sample *samp
     }
 }
 
-enum err_code tag_census_take(const struct tsdb_view *v, const struct table *t,
-                              struct scan_stop stop, uint64_t *counts, struct err *e)
+enum err_code table_count_tag_values(const struct tsdb_view *v, const struct table *t,
+                                     struct scan_stop stop, uint64_t *counts, struct err *e)
 {
     const struct series_set *set = view_series_set(v, t);
     size_t active = series_set_count_at(set, v->index);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/write_builder.h"
 #include "tsdb/ended/series_cursor.h"
-#include "tsdb/query/tag_census.h"
+#include "tsdb/query/table_statistics.h"
 #include "tsdb/test/fixture_ended.h"
 
 static void put_crowd(struct fixture *f, unsigned first, unsigned end)
@@ -50,7 +50,7 @@ TEST(series_cursor, series_of_all_kinds_come_by_id_across_windows_and_files)
     EXPECT_UINT(id, COUNT + 6);
     EXPECT_OK(series_cursor_close(c, ERR_OK, &f.err));
     uint64_t counts[3];
-    EXPECT_OK(tag_census_take(v, table_m(&f), (struct scan_stop){0}, counts, &f.err));
+    EXPECT_OK(table_count_tag_values(v, table_m(&f), (struct scan_stop){0}, counts, &f.err));
     EXPECT(counts[0] > COUNT - COUNT / 100 && counts[0] < COUNT + COUNT / 100);
     tsdb_view_unpin(v);
     fixture_close(&f);

@@ -12,6 +12,8 @@
 
 #include <stdlib.h>
 
+#include "sql/core/sql_stop.h"
+
 enum {
     STEP_SERIES = 256,
     /* A regex can test this many label values in the time it takes to test one series. */

@@ -9,50 +9,17 @@
 #include "sql/core/sql_strings.h"
 #include "sql/executor/scan/scan_history.h"
 #include "tsdb/catalog/history.h"
-#include "tsdb/query/series_span.h"
+#include "tsdb/query/table_statistics.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
-
-static int64_t first_in_parts(const struct tsdb_view *v, const struct table *store)
-{
-    int64_t first = INT64_MAX;
-    for (unsigned vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
-        struct view_parts parts = view_parts_from(v, vgroup, store->id, store->time_floor);
-        for (size_t i = 0; i < parts.count; i++) {
-            const struct extent *x = extents_find(part_extents(parts.items[i]), store->id);
-            first = x != NULL && x->time_first < first ? x->time_first : first;
-        }
-    }
-    return first;
-}
-
-static int64_t first_in_memory(const struct tsdb_view *v, const struct table *store)
-{
-    struct series_span span = {0};
-    size_t active = view_series_count(v, store);
-    size_t count = active + series_set_woken_count(store->series, v->index);
-    for (size_t i = 0; i < count; i++) {
-        const struct series *s = i < active ? series_set_at(store->series, i)
-                                            : series_set_woken(store->series, i - active)->series;
-        struct view_memory memory[VIEW_MEMORY_MAX];
-        for (size_t k = view_find_memory(v, s, memory); k > 0; k--) {
-            series_span_add_memory(&span, memory[k - 1].rows, memory[k - 1].index);
-        }
-        sql_charge(SQL_WORK_STEP);
-    }
-    return span.row_count > 0 ? span.first : INT64_MAX;
-}
 
 /* Returns the start of the view's oldest stored bucket. A view has no buckets for rows that expired
  * before its creation. */
 static int64_t first_bucket_ms(const struct tsdb_view *v, const struct promql_view *h)
 {
     const struct table *store = catalog_table_of_id(v->version->catalog, h->offer.view->id)->store;
-    int64_t first = first_in_parts(v, store);
-    first = first < INT64_MAX ? first : first_in_memory(v, store);
-    return first < INT64_MAX
-               ? table_time_ms(h->table, first > store->time_floor ? first : store->time_floor)
-               : INT64_MAX;
+    int64_t first = table_estimate_first_time(v, store);
+    return first < INT64_MAX ? table_time_ms(h->table, first) : INT64_MAX;
 }
 
 /* The start of the first bucket of 'h' that is not before 'ms'. */

@@ -23,7 +23,7 @@ static int64_t size_of(struct sql_context *c, const struct table *t, int parts)
     uint64_t size =
         (parts & OF_INDEX) != 0 && !table_has_row_ids(t) ? series_set_size(t->series) : 0;
     if ((parts & OF_ROWS) != 0) {
-        size += sql_table_size(c, t).size;
+        size += sql_table_size(c, t, ESTIMATE_COMMITTED).size;
     }
     return (int64_t)size;
 }
@@ -106,7 +106,7 @@ static bool approximate_row_count(struct sql_call *call)
     if (!sql_class_of_oid(c, call->args[0].integer, &k) || k.stored == NULL) {
         return sql_return_null(call);
     }
-    call->result.integer = (int64_t)sql_table_size(c, k.stored).row_count;
+    call->result.integer = (int64_t)sql_table_size(c, k.stored, ESTIMATE_COMMITTED).row_count;
     return !sql_failed(c);
 }
 

@@ -9,8 +9,8 @@
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/catalog/sql_temporary_names.h"
+#include "sql/core/sql_stop.h"
 #include "tsdb/catalog/declared_comment.h"
-#include "tsdb/view.h"
 
 enum { UTF8_SIZE_MAX = 4 };
 
@@ -317,58 +317,9 @@ int64_t sql_attribute_number(const struct table *t, struct stored_index index)
     return (int64_t)table_declared_index(t, index).in_declaration + 1;
 }
 
-struct sql_table_size sql_table_size_on_disk(const struct sql_context *c, const struct table *t)
+struct table_estimate sql_table_size(struct sql_context *c, const struct table *t,
+                                     enum estimate_scope scope)
 {
-    struct sql_table_size sum = {0};
-    for (size_t vgroup = 0; c->view != NULL && vgroup < VGROUP_COUNT; vgroup++) {
-        const struct part_set *parts = c->view->version->parts;
-        for (size_t i = 0; i < parts->counts[vgroup]; i++) {
-            const struct extent *x = extents_find(part_extents(parts->items[vgroup][i]), t->id);
-            sum.row_count += x != NULL ? x->row_count : 0;
-            sum.size += x != NULL ? x->size : 0;
-            sum.cold_size += x != NULL && part_is_cold(parts->items[vgroup][i]) ? x->size : 0;
-        }
-    }
-    return sum;
-}
-
-static void add_memory(const struct memory *memory, const struct series *s, uint64_t index,
-                       struct sql_table_size *sum)
-{
-    const struct memory_series *rows =
-        memory != NULL ? memtable_find(memory->tables[s->vgroup], s) : NULL;
-    const struct memory_chunk *chunk = rows != NULL ? memory_series_first(rows) : NULL;
-    for (; chunk != NULL; chunk = memory_chunk_next(chunk)) {
-        size_t count = memory_chunk_rows(chunk, index);
-        sum->row_count += count;
-        sum->size += count * (chunk->is_sparse ? memory_chunk_column_count(chunk) * sizeof(uint64_t)
-                                               : chunk->table->row_size);
-    }
-}
-
-static struct sql_table_size size_in_memory(struct sql_context *c, const struct table *t)
-{
-    struct sql_table_size sum = {0};
-    const struct tsdb_view *v = c->view != NULL ? view_of_table(c->view, &t) : NULL;
-    size_t active = v != NULL ? view_series_count(v, t) : 0;
-    size_t count = v != NULL ? active + series_set_woken_count(t->series, v->index) : 0;
-    for (size_t i = 0; i < count && (i % SQL_LIMIT_BATCH_ROWS != 0 || sql_continue(c)); i++) {
-        const struct series *s = i < active ? series_set_at(t->series, i)
-                                            : series_set_woken(t->series, i - active)->series;
-        add_memory(table_is_temporary(t) ? v->own : NULL, s, v->own_index, &sum);
-        add_memory(v->version->active, s, v->index, &sum);
-        add_memory(v->version->frozen, s, v->index, &sum);
-    }
-    return sum;
-}
-
-struct sql_table_size sql_table_size(struct sql_context *c, const struct table *t)
-{
-    if (table_is_rollup(t)) {
-        t = t->store;
-    }
-    struct sql_table_size disk = sql_table_size_on_disk(c, t);
-    struct sql_table_size memory = size_in_memory(c, t);
-    return (struct sql_table_size){disk.row_count + memory.row_count, disk.size + memory.size,
-                                   disk.cold_size};
+    return c->view != NULL ? table_estimate_rows(c->view, t, scope, sql_scan_stop(c))
+                           : (struct table_estimate){0};
 }

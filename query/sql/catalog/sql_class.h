@@ -6,6 +6,7 @@
 #define TIDEMARK_SQL_CATALOG_SQL_CLASS_H
 
 #include "sql/catalog/sql_constraint.h"
+#include "tsdb/query/table_statistics.h"
 
 enum { SQL_UINT64_DIGITS = 20 }; /* an unsigned column is numeric(20,0) */
 
@@ -69,16 +70,8 @@ struct sql_attribute sql_stored_attribute(const struct table *t, struct stored_i
 /* pg_attribute.attnum, from 1. */
 int64_t sql_attribute_number(const struct table *t, struct stored_index index);
 
-struct sql_table_size {
-    uint64_t row_count; /* includes replaced and deleted rows until they are compacted */
-    uint64_t size;
-    uint64_t cold_size; /* bytes of 'size' that are in the object store */
-};
-
-/* Returns the rows and bytes of a table in the parts of the context's read view. */
-struct sql_table_size sql_table_size_on_disk(const struct sql_context *c, const struct table *t);
-/* Like sql_table_size_on_disk(), but includes the rows in memory, which takes time proportional to
- * the number of series. For a materialized view, measures its stored buckets. */
-struct sql_table_size sql_table_size(struct sql_context *c, const struct table *t);
+/* Estimates a table in the context's read view. Without a view, the result is zero. */
+struct table_estimate sql_table_size(struct sql_context *c, const struct table *t,
+                                     enum estimate_scope scope);
 
 #endif

@@ -11,6 +11,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "sql/constraints/index_condition.h"
+#include "sql/core/sql_stop.h"
 #include "sql/dml/row_changes.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/session/sql_trial.h"

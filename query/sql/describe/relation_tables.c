@@ -52,7 +52,7 @@ static void fill_database_settings(struct sql_row *r)
  * checkpoint. */
 static void set_storage(struct sql_row *r, const struct table *t)
 {
-    struct sql_table_size stored = sql_table_size_on_disk(r->context, t);
+    struct table_estimate stored = sql_table_size(r->context, t, ESTIMATE_PARTS);
     uint64_t pages = (stored.size + BLOCK_SIZE - 1) / BLOCK_SIZE;
     sql_row_integer(r, "relpages", pages < INT32_MAX ? (int64_t)pages : INT32_MAX);
     if (stored.row_count > 0) {
@@ -267,7 +267,7 @@ static void fill_statistics(struct sql_row *r)
 {
     struct sql_class k;
     for (size_t position = 0; sql_class_next_stored(r->context, &position, &k);) {
-        uint64_t count = sql_table_size(r->context, k.stored).row_count;
+        uint64_t count = sql_table_size(r->context, k.stored, ESTIMATE_COMMITTED).row_count;
         sql_row_integer(r, "relid", k.oid);
         sql_row_text(r, "schemaname", k.schema);
         sql_row_text(r, "relname", k.name);

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "sql/constraints/index_condition.h"
+#include "sql/core/sql_stop.h"
 #include "sql/dml/row_editor.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/transaction/transaction_state.h"

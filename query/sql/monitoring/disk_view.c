@@ -20,7 +20,7 @@ static uint64_t add_tables(struct sql_row *r)
         if (!table_traits(stored)->holds_rows || table_is_temporary(t) || !sql_continue(c)) {
             continue;
         }
-        struct sql_table_size size = sql_table_size_on_disk(c, stored);
+        struct table_estimate size = sql_table_size(c, stored, ESTIMATE_PARTS);
         sum += size.size - size.cold_size;
         if (sql_class_may_see(c, t)) {
             sql_row_text(r, "kind", table_is_rollup(t) ? "materialized view" : "table");

@@ -5,6 +5,7 @@
 #include "sql/restore/row_matcher.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/ended/loaded_series.h"
+#include "tsdb/query/table_statistics.h"
 #include "tsdb/rollup/rollup_hooks.h"
 
 enum {
@@ -246,20 +247,6 @@ static void count_batch(struct restorer *r, struct row_copy *k)
     }
 }
 
-/* It includes deleted and replaced rows. */
-static uint64_t estimate_rows(const struct tsdb_view *v, const struct table *t)
-{
-    const struct part_set *parts = v->version->parts;
-    uint64_t count = 0;
-    for (unsigned group = 0; group < VGROUP_COUNT; group++) {
-        for (size_t i = 0; i < parts->counts[group]; i++) {
-            const struct extent *x = extents_find(part_extents(parts->items[group][i]), t->id);
-            count += x != NULL ? x->row_count : 0;
-        }
-    }
-    return count;
-}
-
 bool restore_rows(const struct restore_source *s, struct restore_item *item,
                   const struct table *old, int64_t last)
 {
@@ -274,7 +261,8 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
         .old = old,
         .matcher = {.restorer = r, .skips_keys = item->is_created, .bag.context = c}};
     struct row_batches *b = &k.matcher.old;
-    uint64_t total = estimate_rows(s->view, old);
+    uint64_t total =
+        table_estimate_rows(s->view, old, ESTIMATE_PARTS, (struct scan_stop){0}).row_count;
     uint64_t done = 0;
     struct err e;
     sql_transaction_warn_of_losses(r->x->transaction);

@@ -50,8 +50,8 @@ static void judge_buckets(struct sql_execution *x, const struct tsdb_view *snaps
     const struct table *source =
         catalog_table_of_id(snapshot->version->catalog, view->declared.rollup.source_id);
     c->view = snapshot;
-    uint64_t buckets = sql_table_size(c, view).row_count;
-    uint64_t rows = sql_table_size(c, source).row_count;
+    uint64_t buckets = sql_table_size(c, view, ESTIMATE_COMMITTED).row_count;
+    uint64_t rows = sql_table_size(c, source, ESTIMATE_COMMITTED).row_count;
     c->view = before;
     if (buckets >= JUDGED_BUCKETS_MIN && rows / buckets < WORTHWHILE_ROWS) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,

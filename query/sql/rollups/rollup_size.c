@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Warns if a new materialized view will be larger than its table. It computes the first buckets of a
  * few series, and compares their size with what the rows of those buckets take. */
-#include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
+#include "sql/core/sql_stop.h"
 #include "sql/rollups/rollups.h"
 #include "sql/states/view_engine.h"
-#include "tsdb/catalog/series.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/query/table_statistics.h"
 
 enum { JUDGED_ROWS_MIN = 10000, SAMPLED_SERIES = 4 };
 
@@ -57,9 +58,9 @@ static struct sample take_sample(const struct sql_context *c, const struct tsdb_
     if (series_span_cold_until(v, source, &s.from) && s.from < INT64_MAX) {
         s.from++;
     }
-    size_t count = view_series_count(v, source);
-    for (size_t i = 0; i < count; i += (count / SAMPLED_SERIES) + 1) {
-        add_series(&s, series_set_at(source->series, i));
+    const struct resident_series all = resident_series_of(source->series, v->index);
+    for (size_t i = 0; i < all.count; i += (all.count / SAMPLED_SERIES) + 1) {
+        add_series(&s, resident_series_at(&all, i));
     }
     series_reader_close(s.reader);
     rollup_compute_close(s.compute);
@@ -70,11 +71,10 @@ static struct sample take_sample(const struct sql_context *c, const struct tsdb_
 static void judge(struct sql_execution *x, const struct tsdb_view *v, const struct table *view)
 {
     struct sql_context *c = x->context;
-    const struct tsdb_view *before = c->view;
-    c->view = v;
-    struct sql_table_size table = sql_table_size(
-        c, catalog_table_of_id(v->version->catalog, view->declared.rollup.source_id));
-    c->view = before;
+    const struct table *source =
+        catalog_table_of_id(v->version->catalog, view->declared.rollup.source_id);
+    struct table_estimate table =
+        table_estimate_rows(v, source, ESTIMATE_COMMITTED, sql_scan_stop(c));
     struct sample s =
         table.row_count >= JUDGED_ROWS_MIN ? take_sample(c, v, view) : (struct sample){0};
     double size =
@@ -92,7 +92,7 @@ void rollup_warn_of_size(struct sql_execution *x, const struct table *view)
 {
     const struct table *source =
         catalog_table_of_id(x->context->catalog, view->declared.rollup.source_id);
-    if (source == NULL || series_set_count(source->series) == 0 ||
+    if (source == NULL || resident_series_of(source->series, UINT64_MAX).count == 0 ||
         view->declared.rollup.parent_id != 0) {
         return;
     }

@@ -77,7 +77,7 @@ static void set_span(struct sql_row *r, const char *column, sql_wide nanos)
 
 static void set_status(struct sql_row *r, const struct table *view, const struct rollup_status *s)
 {
-    struct sql_table_size stored = sql_table_size(r->context, view);
+    struct table_estimate stored = sql_table_size(r->context, view, ESTIMATE_COMMITTED);
     sql_row_integer(r, "size_bytes", (int64_t)stored.size);
     sql_row_integer(r, "stored_buckets", (int64_t)stored.row_count);
     sql_row_integer(r, "dirty_buckets",

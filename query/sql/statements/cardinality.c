@@ -6,11 +6,12 @@
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
+#include "sql/core/sql_stop.h"
 #include "sql/statements/definitions.h"
 #include "sql/statements/label_counts.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/query/tag_census.h"
+#include "tsdb/query/table_statistics.h"
 #include "tsdb/series/series_limits.h"
 
 static const struct sql_column table_columns[] = {
@@ -55,11 +56,6 @@ static int compare_counts(const void *a, const void *b)
     return x->table->id < y->table->id ? -1 : 1;
 }
 
-static bool is_stopped(void *context)
-{
-    return !sql_continue(context);
-}
-
 /* Returns the number of values of each primary tag, by its position. */
 static const uint64_t *count_values(struct sql_execution *x, const struct table *t)
 {
@@ -75,7 +71,7 @@ static const uint64_t *count_values(struct sql_execution *x, const struct table 
     bool was_paused = sql_guard_pause();
     enum err_code code = x->backend->pin(x->backend->self, true, &view, &e);
     if (code == ERR_OK) {
-        code = tag_census_take(view, t, (struct scan_stop){is_stopped, x->context}, counts, &e);
+        code = table_count_tag_values(view, t, sql_scan_stop(x->context), counts, &e);
         x->backend->unpin(x->backend->self, view);
     }
     sql_guard_resume(was_paused);

@@ -8,6 +8,7 @@
 
 #include "base/text/calendar.h"
 #include "sql/transfer/export_parquet.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/view.h"
 
@@ -105,7 +106,8 @@ struct sql_list export_periods_of(struct sql_execution *x, const struct table *t
         d.day_width *= 10;
     }
     if (export_has_periods(t)) {
-        d.rows_min = (uint64_t)view_series_count(x->view, t) * SERIES_ROWS_MIN;
+        d.rows_min =
+            (uint64_t)resident_series_of(t->series, x->view->index).count * SERIES_ROWS_MIN;
         d.rows_min = d.rows_min > PERIOD_ROWS_MIN ? d.rows_min : PERIOD_ROWS_MIN;
         divide(x, t, &d);
     }

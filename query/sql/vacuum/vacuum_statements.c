@@ -10,13 +10,14 @@
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_vacuum_figures.h"
+#include "sql/core/sql_stop.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/sql_row_writer.h"
 #include "sql/session/sql_figures.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/vacuum/sql_erasure.h"
 #include "tsdb/catalog/hidden_database.h"
-#include "tsdb/ended/series_cursor.h"
+#include "tsdb/query/table_statistics.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -172,40 +173,6 @@ static struct tsdb_view *pin(struct sql_execution *x, bool stale)
     return view;
 }
 
-/* Counts the live rows of a table. A block that no other data or tombstone overlaps is counted
- * without being read. */
-static uint64_t count_rows(struct sql_context *c, const struct tsdb_view *view,
-                           const struct table *t)
-{
-    struct row_merge *merge = row_merge_new(&(struct row_range){t, NULL, 0, INT64_MIN, INT64_MAX});
-    struct rows rows;
-    uint64_t count = 0;
-    rows_init(&rows, t, NULL, 0);
-    struct series_cursor *all = series_cursor_open(view, t, series_all());
-    struct err e;
-    for (const struct series *s; !sql_failed(c) && (s = series_cursor_next(all)) != NULL;) {
-        row_merge_begin(merge);
-        view_add_sources(view, s, merge);
-        for (bool done = false; !done && sql_continue(c);) {
-            struct part_source *block = row_merge_whole_block(merge);
-            rows_clear(&rows);
-            if (block != NULL) {
-                count += part_source_peek(block)->row_count;
-                part_source_skip(block);
-            } else if (row_merge_next(merge, &rows, rows_batch_max(1), &done, &e) != ERR_OK) {
-                sql_fail_with(c, &e);
-            }
-            count += rows.count;
-        }
-    }
-    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
-        sql_fail_with(c, &e);
-    }
-    rows_deinit(&rows);
-    row_merge_close(merge);
-    return count;
-}
-
 static void add_visit(struct sql_execution *x, const struct tsdb_view *view, const struct table *t,
                       struct sql_list *visits)
 {
@@ -214,10 +181,14 @@ static void add_visit(struct sql_execution *x, const struct tsdb_view *view, con
     char *name = mem_format("%s.%s", t->database, t->name);
     *visit = (struct visit){.table_id = t->id,
                             .name = sql_string(x->arena, bytes_str(name)),
-                            .live_rows = v->order.analyzes ? count_rows(x->context, view, t) : 0,
                             .dead_rows = vacuum_dead_rows(view->version, t),
                             .undo_size = undo_list_total(view->version->undo, t->id).size};
     mem_free(name);
+    struct err e;
+    if (v->order.analyzes &&
+        table_count_rows(view, t, sql_scan_stop(x->context), &visit->live_rows, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
     sql_list_add(x->arena, visits, visit);
 }
 

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "sql/core/sql_guard.h"
+#include "sql/core/sql_stop.h"
 #include "sql/executor/scan/scans.h"
 #include "tsdb/view.h"
 

@@ -6,6 +6,7 @@
  *
  * The conditions are still evaluated for each candidate. */
 #include "sql/core/sql_guard.h"
+#include "sql/core/sql_stop.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/functions/json/sql_json_values.h"
 #include "tsdb/metrics/label_search.h"

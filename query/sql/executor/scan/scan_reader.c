@@ -17,16 +17,6 @@ int64_t sql_time_unit(const struct table *t)
     return time_unit_of_precision(t->precision);
 }
 
-static bool is_stopped(void *context)
-{
-    return !sql_continue(context);
-}
-
-struct scan_stop sql_scan_stop(struct sql_context *c)
-{
-    return (struct scan_stop){is_stopped, c};
-}
-
 void sql_reader_take(struct sql_reader *r, struct sql_operator *op, struct tsdb_scan *scan)
 {
     *r = (struct sql_reader){.op = op,

@@ -32,9 +32,6 @@ struct sql_reader {
 /* Nanoseconds in a unit of the table's times. */
 int64_t sql_time_unit(const struct table *t);
 
-/* Ends long work of the storage engine when the statement fails or is interrupted. */
-struct scan_stop sql_scan_stop(struct sql_context *c);
-
 void sql_reader_open(struct sql_reader *r, struct sql_operator *op, const struct tsdb_query *query);
 /* Like sql_reader_open(), but takes ownership of an already open scan of rows in series order. */
 void sql_reader_take(struct sql_reader *r, struct sql_operator *op, struct tsdb_scan *scan);

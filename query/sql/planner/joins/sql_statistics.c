@@ -9,9 +9,11 @@
 #include "base/hash.h"
 #include "sql/core/sql_guard.h"
 #include "sql/types/sql_time.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/catalog/temporary_catalog.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/query/series_span.h"
+#include "tsdb/query/table_statistics.h"
 
 enum {
     RUN_COUNT = 64,
@@ -20,7 +22,6 @@ enum {
     VALUE_SIZE_MAX = 200,
     BATCH_SIZE = 64 * 1024,
     SAMPLE_AGE_MAX_S = 60,
-    COUNTED_SERIES_MAX = 64,
     GUESSED_SERIES_ROWS = 1000000,
     SMALL_CHANGE_ROWS = 16,
     SHARED_TABLE_ROWS_MIN = 64 * 1024,
@@ -37,39 +38,9 @@ struct table_size {
     bool is_guessed;
 };
 
-static double rows_in_memory(const struct tsdb_view *v, const struct series *s)
-{
-    struct view_memory memory[VIEW_MEMORY_MAX];
-    size_t count = view_find_memory(v, s, memory);
-    size_t rows = 0;
-    for (size_t i = 0; i < count; i++) {
-        for (const struct memory_chunk *c = memory_series_first(memory[i].rows); c != NULL;
-             c = memory_chunk_next(c)) {
-            rows += memory_chunk_rows(c, memory[i].index);
-        }
-    }
-    return (double)rows;
-}
-
-/* Includes deleted and replaced rows that no compaction has removed yet. */
 static double count_rows(const struct tsdb_view *v, const struct table *t)
 {
-    v = view_of_table(v, &t);
-    const struct part_set *parts = v->version->parts;
-    double rows = 0;
-    for (size_t vgroup = 0; vgroup < VGROUP_COUNT; vgroup++) {
-        for (size_t i = 0; i < parts->counts[vgroup]; i++) {
-            const struct extent *x = extents_find(part_extents(parts->items[vgroup][i]), t->id);
-            rows += x != NULL ? (double)x->row_count : 0;
-        }
-    }
-    size_t count = view_series_count(v, t);
-    size_t counted = count < COUNTED_SERIES_MAX ? count : COUNTED_SERIES_MAX;
-    for (size_t i = 0; i < counted; i++) {
-        rows += rows_in_memory(v, series_set_at(t->series, i * count / counted)) * (double)count /
-                (double)counted;
-    }
-    return rows;
+    return (double)table_estimate_rows(v, t, ESTIMATE_SAMPLED, (struct scan_stop){0}).row_count;
 }
 
 double sql_statistics_rows(struct sql_statistics *s, const struct table *t)
@@ -86,7 +57,7 @@ double sql_statistics_rows(struct sql_statistics *s, const struct table *t)
         size->rows = count_rows(s->view, t);
     } else {
         size->rows =
-            (double)(series_set_count(t->series) + 1) *
+            (double)(series_set_total(t->series) + 1) *
             (table_has_row_ids(t) ? (double)ROW_IDS_PER_SERIES : (double)GUESSED_SERIES_ROWS);
     }
     sql_list_add(s->arena, &s->sizes, size);
@@ -273,14 +244,15 @@ static void read_sample(struct sampler *s)
         return;
     }
     s->from = has_cold ? cold_until + 1 : INT64_MIN;
-    size_t count = view_series_count(s->view, s->table);
+    const struct resident_series all = resident_series_of(s->table->series, s->view->index);
+    size_t count = all.count;
     bool is_whole = sample->table_rows <= (double)SAMPLE_ROWS && count <= SAMPLE_ROWS;
     size_t chosen = count < RUN_COUNT ? count : RUN_COUNT;
     if (is_whole) {
         read_run(s, (struct tsdb_query){.from = s->from, .limit = SAMPLE_ROWS});
     }
     for (size_t i = 0; i < chosen && !is_whole; i++) {
-        read_series(s, series_set_at(s->table->series, i * count / chosen), RUN_COUNT / chosen);
+        read_series(s, resident_series_at(&all, i * count / chosen), RUN_COUNT / chosen);
     }
     if (sample->count > 0) {
         sample->null_share = 1 - ((double)s->sighting_count / (double)sample->count);
