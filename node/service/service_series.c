@@ -3,7 +3,6 @@
  * Prometheus's protocols. */
 #include "node/service/metrics_text.h"
 #include "node/service/service_internal.h"
-#include "tsdb/catalog/series.h"
 #include "tsdb/query/key_paging.h"
 #include "tsdb/series/retirement.h"
 #include "tsdb/series/series_limits.h"
@@ -19,7 +18,7 @@ static void put_value(struct buf *out, const char *name, enum metrics_type type,
 static uint64_t count_of_largest(const struct catalog *c)
 {
     const struct table *largest = series_largest_table(c);
-    return largest != NULL ? series_set_count(largest->series) : 0;
+    return largest != NULL ? series_usage_of_table(largest).count : 0;
 }
 
 void service_series_metrics(const struct service *s, struct buf *out)

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 
+#include "base/check.h"
 #include "base/mem.h"
 #include "base/sorted.h"
 
@@ -14,10 +15,21 @@ enum {
     SORTED_ONE_IN = 2048,
 };
 
-void label_search_init(struct label_search *s, const struct table *t, size_t visible_count,
+void label_search_init(struct label_search *s, const struct table *t, uint64_t index,
                        struct scan_stop stop)
 {
-    *s = (struct label_search){t, stop, visible_count, NULL, visible_count};
+    size_t count = series_set_count_at(t->series, index);
+    *s = (struct label_search){t, stop, count, NULL, count};
+}
+
+void label_search_fetch(const struct label_search *s, const uint32_t *positions, size_t count,
+                        const struct series **out)
+{
+    for (size_t i = 0; i < count; i++) {
+        size_t position = positions != NULL ? positions[i] : i;
+        CHECK(position < s->visible_count);
+        out[i] = series_set_at(s->table->series, position);
+    }
 }
 
 void label_search_reset(struct label_search *s)

@@ -25,8 +25,12 @@ struct label_search {
     size_t count;
 };
 
-void label_search_init(struct label_search *s, const struct table *t, size_t visible_count,
+/* Begins with the active series after log index 'index'. For the others, see ended_labels.h. */
+void label_search_init(struct label_search *s, const struct table *t, uint64_t index,
                        struct scan_stop stop);
+/* Gets the series at the positions of candidates. NULL stands for the first 'count' positions. */
+void label_search_fetch(const struct label_search *s, const uint32_t *positions, size_t count,
+                        const struct series **out);
 /* Frees the candidate list, so that all visible series are candidates again. */
 void label_search_reset(struct label_search *s);
 

@@ -4,6 +4,7 @@
 #include "tsdb/series/series_limits.h"
 
 #include <inttypes.h>
+#include <math.h>
 #include <stdio.h>
 
 #include "proto/cluster_version.h"
@@ -41,15 +42,20 @@ struct series_limits series_limits_of(const struct catalog *c, const struct sett
     return l;
 }
 
+struct series_usage series_usage_of_table(const struct table *t)
+{
+    return table_counts_series(t)
+               ? (struct series_usage){series_set_count(t->series), series_set_size(t->series)}
+               : (struct series_usage){0};
+}
+
 static struct series_usage usage_in(const struct catalog *c, struct table_range range)
 {
     struct series_usage usage = {0};
     for (size_t i = range.first; i < range.end; i++) {
-        const struct table *t = catalog_table(c, i);
-        if (table_counts_series(t)) {
-            usage.count += series_set_count(t->series);
-            usage.size += series_set_size(t->series);
-        }
+        struct series_usage more = series_usage_of_table(catalog_table(c, i));
+        usage.count += more.count;
+        usage.size += more.size;
     }
     return usage;
 }
@@ -88,6 +94,17 @@ const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count
         }
     }
     return widest;
+}
+
+/* Only active series are indexed. The ended ones are taken to differ in the tag with most values. */
+double series_estimate_tag_values(const struct table *t, const struct tag *tag)
+{
+    double count = (double)series_set_value_count(t->series, tag->id);
+    if (series_set_ended(t->series) == NULL || series_widest_tag(t, &(uint64_t){0}) != tag) {
+        return count;
+    }
+    return fmax(count, 1) * (double)series_set_total(t->series) /
+           fmax((double)series_set_count(t->series), 1);
 }
 
 const struct table *series_largest_table(const struct catalog *c)

@@ -33,6 +33,8 @@ struct series_limits {
 
 /* Returns the limits in force. If 'settings' is NULL, uses the default settings. */
 struct series_limits series_limits_of(const struct catalog *c, const struct settings *settings);
+/* What counts against the limits. Ended and woken series do not. */
+struct series_usage series_usage_of_table(const struct table *t);
 struct series_usage series_usage_of(const struct catalog *c);
 /* Returns l->used if it is known, and otherwise counts. */
 struct series_usage series_limits_usage(const struct series_limits *l, const struct catalog *c);
@@ -60,5 +62,7 @@ void series_limits_hide_table(char *text, const struct table *shown);
 
 /* The primary tag with the most values, and their number. NULL: the table has none. */
 const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count);
+/* The values of a primary tag among all series. It is exact unless series have ended. */
+double series_estimate_tag_values(const struct table *t, const struct tag *tag);
 
 #endif

@@ -22,7 +22,7 @@ static struct series_set *make_series(void)
                        i % moduli[0], i % moduli[1], i % moduli[2], i);
         buf_reset(&key);
         tags_put(&key, 1, bytes_str(tag));
-        (void)series_set_add(set, i + 1, 1, buf_bytes(&key), buf_bytes(&key));
+        (void)series_set_add(set, i + 1, i + 1, buf_bytes(&key), buf_bytes(&key));
     }
     buf_deinit(&key);
     return set;
@@ -86,8 +86,9 @@ TEST(label_search, the_candidates_are_the_visible_series_that_fit_all_terms)
 TEST(label_search, a_tag_that_can_change_has_no_index)
 {
     struct tag tag = {.id = 1, .type = VALUE_STRING};
-    const struct table t = {.tags = &tag, .tag_count = 1};
+    const struct table t = {.tags = &tag, .tag_count = 1, .series = series_set_new()};
     struct label_search s;
     label_search_init(&s, &t, 0, (struct scan_stop){0});
     EXPECT(label_search_index(&s, 0, true) == NULL);
+    series_set_unref(t.series);
 }

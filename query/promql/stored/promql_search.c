@@ -220,8 +220,8 @@ static void examine_step(struct searcher *s, size_t first)
     }
     sql_charge(count * SQL_WORK_STEP);
     count = s->uses_gaps ? series_gaps_filter(&s->gaps, positions, count) : count;
+    label_search_fetch(&s->candidates, positions, count, series);
     for (size_t i = 0; i < count; i++) {
-        series[i] = series_set_at(s->gaps.table->series, positions[i]);
         series_prefetch(series[i], USUAL_KEY_SIZE);
     }
     for (size_t i = 0; i < count; i++) {
@@ -463,7 +463,7 @@ static void search_table(struct searcher *s, const struct table *t)
     s->uses_gaps = !promql_has_frozen(c, t, search->period);
     promql_search_ended(
         &(struct promql_ended_search){search, s->table, &s->gaps, s->places, examine_ended, s});
-    label_search_init(&s->candidates, t, view_series_count(s->gaps.view, t), sql_scan_stop(c));
+    label_search_init(&s->candidates, t, s->gaps.view->index, sql_scan_stop(c));
     narrow_by_lists(s);
     for (uint32_t i = 0; i < search->matchers.count; i++) {
         narrow_by_values(s, search->matchers.items[i]);

@@ -14,14 +14,13 @@
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_text.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/catalog/series.h"
+#include "tsdb/series/series_limits.h"
 
 enum { OF_ROWS = 1, OF_INDEX = 2 };
 
 static int64_t size_of(struct sql_context *c, const struct table *t, int parts)
 {
-    uint64_t size =
-        (parts & OF_INDEX) != 0 && !table_has_row_ids(t) ? series_set_size(t->series) : 0;
+    uint64_t size = (parts & OF_INDEX) != 0 ? series_usage_of_table(t).size : 0;
     if ((parts & OF_ROWS) != 0) {
         size += sql_table_size(c, t, ESTIMATE_COMMITTED).size;
     }

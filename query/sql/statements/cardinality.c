@@ -61,7 +61,7 @@ static const uint64_t *count_values(struct sql_execution *x, const struct table 
 {
     uint64_t *counts = sql_new(x->arena, t->tag_count + 1, sizeof *counts);
     for (size_t i = 0; i < t->tag_count; i++) {
-        counts[i] = series_set_value_count(t->series, t->tags[i].id);
+        counts[i] = (uint64_t)series_estimate_tag_values(t, &t->tags[i]);
     }
     if (series_set_ended(t->series) == NULL || sql_failed(x->context)) {
         return counts;
@@ -88,7 +88,7 @@ static void add_table(struct sql_execution *x, struct counted_table t,
 {
     uint64_t limit = t.count + (total < limits->count_max ? limits->count_max - total : 0);
     limit = limit - t.count > t.quota_left ? t.count + t.quota_left : limit;
-    uint64_t active = series_set_count(t.table->series);
+    uint64_t active = series_usage_of_table(t.table).count;
     uint64_t table_limit = limits->table_count_max + (t.count > active ? t.count - active : 0);
     if (limits->table_count_max > 0 && table_limit < limit) {
         limit = table_limit;
@@ -137,7 +137,7 @@ static void run_tables(struct sql_execution *x)
     settings_unref(settings);
     size_t count = catalog_table_count(catalog);
     struct counted_table *tables = sql_new(x->arena, count + 1, sizeof *tables);
-    uint64_t total = 0;
+    uint64_t total = series_usage_of(catalog).count;
     uint64_t left = 0;
     for (size_t i = 0; i < count; i++) {
         const struct table *t = catalog_table(catalog, i);
@@ -145,7 +145,6 @@ static void run_tables(struct sql_execution *x)
             left = count_quota_left(catalog, t->database);
         }
         tables[i] = (struct counted_table){t, series_set_total(t->series), left};
-        total += table_counts_series(t) ? series_set_count(t->series) : 0;
     }
     qsort(tables, count, sizeof *tables, compare_counts);
     for (size_t i = 0; i < count; i++) {

@@ -143,9 +143,7 @@ static void list_candidates(struct finder *f, struct tsdb_query *query)
     label_search_narrow(s, f->terms, f->term_count);
     sql_guard_resume(was_paused);
     const struct series **list = sql_take(&f->op->arena, (s->count + 1) * sizeof(void *));
-    for (size_t i = 0; i < s->count; i++) {
-        list[i] = series_set_at(s->table->series, label_search_position(s, i));
-    }
+    label_search_fetch(s, s->positions, s->count, list);
     query->series = list;
     query->series_count = s->count;
     query->adds_ended = true;
@@ -164,7 +162,7 @@ void sql_narrow_by_labels(struct sql_operator *op, struct tsdb_query *query)
         return;
     }
     struct finder f = {.op = op};
-    label_search_init(&f.search, t, view_series_count(v, t), sql_scan_stop(op->run->context));
+    label_search_init(&f.search, t, v->index, sql_scan_stop(op->run->context));
     for (uint32_t i = 0; i < op->plan->conditions.count; i++) {
         add_condition(&f, op->plan->conditions.items[i]);
     }

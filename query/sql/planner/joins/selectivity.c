@@ -62,17 +62,6 @@ static bool is_unique_field(const struct table *t, size_t source)
     return source == 0 && table_has_row_ids(t);
 }
 
-/* Only active series are indexed. The ended ones are taken to differ in the tag with most values. */
-static double distinct_in_tag(const struct table *t, const struct tag *tag)
-{
-    double count = (double)series_set_value_count(t->series, tag->id);
-    if (series_set_ended(t->series) == NULL || series_widest_tag(t, &(uint64_t){0}) != tag) {
-        return count;
-    }
-    return fmax(count, 1) * (double)series_set_total(t->series) /
-           fmax((double)series_set_count(t->series), 1);
-}
-
 static double distinct_in_field(struct sql_program *p, const struct table *t, size_t source)
 {
     double rows = sql_statistics_rows(p->statistics, t);
@@ -80,7 +69,7 @@ static double distinct_in_field(struct sql_program *p, const struct table *t, si
         return rows;
     }
     if (source >= t->column_count && t->tags[source - t->column_count].primary) {
-        return distinct_in_tag(t, &t->tags[source - t->column_count]);
+        return series_estimate_tag_values(t, &t->tags[source - t->column_count]);
     }
     const struct sql_sample *sample = sql_statistics_sample(p->statistics, t, source);
     return sample != NULL && sample->distinct > 0 ? sample->distinct : fmin(rows, GUESSED_VALUES);
