@@ -5,10 +5,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/query/ended_windows.h"
 #include "tsdb/query/group_scan.h"
 #include "tsdb/query/row_scan.h"
 #include "tsdb/query/series_search.h"
+#include "tsdb/query/series_windows.h"
 #include "tsdb/query/time_scan.h"
 #include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_plan.h"
@@ -22,8 +22,9 @@ struct tsdb_scan {
     const struct tsdb_view *view;
     /* The next batch must first read ended files. Opening reads none, because the apply lane opens scans. */
     bool waits;
-    struct ended_windows *windows; /* NULL: the scan has all its series at once */
-    struct row_scan *rows;         /* otherwise one of 'rows', 'times' and 'groups' is set */
+    struct series_windows *windows; /* NULL: the scan has all its series at once */
+    uint64_t rows_before;           /* of the finished windows */
+    struct row_scan *rows;          /* one of these three is set, unless the scan waits */
     struct time_scan *times;
     struct group_scan *groups;
 };
@@ -55,6 +56,23 @@ static bool has_ascending_ids(const struct tsdb_query *query)
     return ascend;
 }
 
+/* Totals always use windows, and the caller combines their partial aggregates. Rows do if their
+ * series may not fit into memory, and the series then come in no fixed order. */
+static bool suits_windows(const struct tsdb_view *v, const struct scan_request *r)
+{
+    if (r->aggregate_count == 0) { /* the callers of the other kinds keep the addresses of series */
+        return r->order == SCAN_BY_SERIES && !r->series_only && !r->newest &&
+               !view_can_load(v, r->table, r->from, r->until);
+    }
+    bool suits =
+        r->partial && r->group_tag_count == 0 && r->scale.width == 0 && r->limit == UINT64_MAX;
+    for (size_t i = 0; i < r->aggregate_count && suits; i++) {
+        suits = r->aggregates[i].function != AGGREGATE_FIRST &&
+                r->aggregates[i].function != AGGREGATE_LAST;
+    }
+    return suits;
+}
+
 enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query *query,
                                    struct tsdb_scan **out, struct err *e)
 {
@@ -82,8 +100,9 @@ enum err_code tsdb_scan_open_query(struct tsdb_view *v, const struct tsdb_query 
                            tsdb_scan_touches_cold(s, v) && has_ascending_ids(query);
     s->view = v;
     s->waits = adds_ended && series_search_reads_files(v, &s->request);
-    if (s->waits && ended_windows_suit(v, &s->request)) {
-        s->windows = ended_windows_open(v, &s->request);
+    if (s->waits && suits_windows(v, &s->request)) {
+        s->windows = mem_alloc(sizeof *s->windows);
+        series_windows_init_rest(s->windows, v, &s->request);
         adds_ended = false;
     }
     if (!s->waits || s->windows != NULL) {
@@ -111,7 +130,10 @@ void tsdb_scan_close(struct tsdb_scan *s)
     }
     group_scan_close(s->groups);
     row_scan_close(s->rows);
-    ended_windows_close(s->windows);
+    if (s->windows != NULL) {
+        series_windows_deinit(s->windows);
+        mem_free(s->windows);
+    }
     time_scan_close(s->times);
     batch_builder_deinit(&s->builder);
     if (!s->is_fork) {
@@ -224,8 +246,25 @@ static enum err_code read_ended(struct tsdb_scan *s, struct err *e)
     row_scan_close(s->rows);
     s->groups = NULL;
     s->rows = NULL;
-    enum err_code code = ended_windows_next(s->windows, e);
+    enum err_code code = series_windows_next(s->windows, e);
+    s->request.series = s->windows->list.items;
+    s->request.series_count = s->windows->list.count;
+    s->request.has_ended = s->request.series_count > 0;
     return code == ERR_OK ? begin(s, s->view, false, e) : code;
+}
+
+/* Makes a window's batch one of the whole scan. Returns true if the next window must follow. */
+static bool join_window(struct tsdb_scan *s, struct scan_batch *batch)
+{
+    uint64_t rows = batch->rows_total;
+    bool goes_on = batch->done && s->windows->has_more && rows < s->request.limit;
+    batch->rows_total += s->rows_before;
+    if (goes_on) {
+        batch->done = false;
+        s->rows_before += rows;
+        s->request.limit -= s->request.limit != UINT64_MAX ? rows : 0;
+    }
+    return goes_on;
 }
 
 enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
@@ -249,7 +288,6 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
         code = s->times != NULL ? time_scan_next(s->times, max, size_max, &s->builder, e)
                                 : row_scan_next(s->rows, max, size_max, &s->builder, e);
     }
-    s->waits =
-        code == ERR_OK && s->windows != NULL && ended_windows_take(s->windows, &s->builder.batch);
+    s->waits = code == ERR_OK && s->windows != NULL && join_window(s, &s->builder.batch);
     return code;
 }

@@ -198,31 +198,19 @@ struct series_choice series_search_choice(const struct scan_request *r)
     return c;
 }
 
-/* A bucket that is not stored yet may start before the first time in the series' record. */
-struct series_choice series_search_times(const struct tsdb_view *v, const struct table *t,
-                                         int64_t from, int64_t until)
-{
-    const struct rollups *all = v->version->rollups;
-    int64_t width = 0;
-    for (size_t i = 0; i < rollups_count(all); i++) {
-        if (all->items[i]->source_id == t->id && all->items[i]->scale.width > width) {
-            width = all->items[i]->scale.width;
-        }
-    }
-    return series_between(from, until < INT64_MAX - width ? until + width : INT64_MAX);
-}
-
-static struct series_choice choose_for_rows(const struct tsdb_view *v, const struct scan_request *r)
+struct series_choice series_search_choice_of_rows(const struct tsdb_view *v,
+                                                  const struct scan_request *r)
 {
     struct series_choice c = series_search_choice(r);
-    c.bounds = series_search_times(v, r->table, r->from, r->until).bounds;
+    c.bounds.time_first = r->from;
+    c.bounds.time_last = rollups_last_row_time(v->version->rollups, r->table->id, r->until);
     return c;
 }
 
 bool series_search_reads_files(const struct tsdb_view *v, const struct scan_request *r)
 {
     struct ended_scan scan;
-    ended_scan_init(&scan, v, r->table, choose_for_rows(v, r));
+    ended_scan_init(&scan, v, r->table, series_search_choice_of_rows(v, r));
     bool reads = ended_scan_reads_files(&scan);
     return ended_scan_end(&scan, NULL) == ERR_OK && reads;
 }
@@ -232,9 +220,10 @@ static enum err_code list_ended(const struct tsdb_view *v, const struct scan_req
 {
     struct buf key = {0};
     const struct series *s = NULL;
-    enum err_code code = scan_request_key(r, &key) && series_search_reads_files(v, r)
-                             ? view_find_series(v, r->table, buf_bytes(&key), &s, e)
-                             : view_list_ended(v, r->table, choose_for_rows(v, r), out, e);
+    enum err_code code =
+        scan_request_key(r, &key) && series_search_reads_files(v, r)
+            ? view_find_series(v, r->table, buf_bytes(&key), &s, e)
+            : view_list_ended(v, r->table, series_search_choice_of_rows(v, r), out, e);
     if (s != NULL && series_set_of_id(r->table->series, s->id) == NULL) {
         *out = (struct series_list){mem_dup(&s, sizeof(struct series *)), 1, 1};
     }

@@ -35,9 +35,9 @@ size_t series_search_position(const struct series_search *x);
 
 /* Chooses the series that match the request's tag filters, at any time. It borrows the request. */
 struct series_choice series_search_choice(const struct scan_request *r);
-/* Chooses the series of 't' with rows in the inclusive range, or with buckets that start in it. */
-struct series_choice series_search_times(const struct tsdb_view *v, const struct table *t,
-                                         int64_t from, int64_t until);
+/* The same, but only those that may have rows or buckets in the request's times. */
+struct series_choice series_search_choice_of_rows(const struct tsdb_view *v,
+                                                  const struct scan_request *r);
 /* Whether series_search_add_ended() has to read a file. */
 bool series_search_reads_files(const struct tsdb_view *v, const struct scan_request *r);
 /* If woken or ended series may have rows for the request, gives it a list of those and of its active

@@ -10,6 +10,23 @@ enum { BUDGET_PER_SERIES = 16 * LIMIT_KIB, WINDOW_SERIES_MIN = 4096 };
 /* Comparing more values with the keys of a page costs more than reading it. */
 enum { CHOSEN_VALUES_MAX = 1024 };
 
+static size_t fit_to_budget(const struct tsdb_view *v, size_t max)
+{
+    uint64_t budget = loaded_series_budget(v->loaded);
+    size_t share = budget > 0 ? budget / BUDGET_PER_SERIES : max;
+    share = share > WINDOW_SERIES_MIN ? share : WINDOW_SERIES_MIN;
+    return share < max ? share : max;
+}
+
+static void open_rest(struct series_windows *w, const struct table *t, struct series_choice choice)
+{
+    ended_scan_init(&w->rest, w->view, t, choice);
+    w->count_max = (size_t)settings_value(w->view->version->settings, SETTING_KEY_SERIES_PER_FILE);
+    w->has_more = true;
+    /* A scan takes a list that is NULL for all series. */
+    w->list.items = mem_grow(NULL, &w->list.capacity, 1, sizeof(struct series *));
+}
+
 enum err_code series_windows_init(struct series_windows *w, const struct tsdb_view *v,
                                   const struct tsdb_query *query, struct err *e)
 {
@@ -20,15 +37,19 @@ enum err_code series_windows_init(struct series_windows *w, const struct tsdb_vi
         return code;
     }
     r->index = v->index;
-    struct series_choice choice = series_search_choice(r);
-    choice.bounds = series_search_times(v, r->table, r->from, r->until).bounds;
+    struct series_choice choice = series_search_choice_of_rows(v, r);
     choice.value_count = choice.value_count <= CHOSEN_VALUES_MAX ? choice.value_count : 0;
-    ended_scan_init(&w->rest, v, r->table, choice);
+    open_rest(w, r->table, choice);
+    w->count_max = fit_to_budget(v, w->count_max);
     w->has_key = scan_request_key(r, &w->key);
-    w->has_more = true;
-    /* A scan takes a list that is NULL for all series. */
-    w->list.items = mem_grow(NULL, &w->list.capacity, 1, sizeof(struct series *));
     return ERR_OK;
+}
+
+void series_windows_init_rest(struct series_windows *w, const struct tsdb_view *v,
+                              const struct scan_request *r)
+{
+    *w = (struct series_windows){.view = v, .window_count = 1};
+    open_rest(w, r->table, series_search_choice_of_rows(v, r));
 }
 
 static void clear_window(struct series_windows *w)
@@ -91,23 +112,13 @@ static void list_by_key(struct series_windows *w)
     w->has_more = false;
 }
 
-static size_t window_count_max(const struct tsdb_view *v)
-{
-    size_t max = (size_t)settings_value(v->version->settings, SETTING_KEY_SERIES_PER_FILE);
-    uint64_t budget = loaded_series_budget(v->loaded);
-    size_t share = budget > 0 ? budget / BUDGET_PER_SERIES : max;
-    share = share > WINDOW_SERIES_MIN ? share : WINDOW_SERIES_MIN;
-    return share < max ? share : max;
-}
-
 static void list_others(struct series_windows *w)
 {
-    size_t max = window_count_max(w->view);
-    while (w->list.count < max && ended_scan_next(&w->rest) != NULL) {
+    while (w->list.count < w->count_max && ended_scan_next(&w->rest) != NULL) {
         series_list_add(&w->list, ended_scan_take(&w->rest));
     }
     series_sort(w->list.items, w->list.count);
-    w->has_more = w->list.count == max;
+    w->has_more = w->list.count == w->count_max;
 }
 
 enum err_code series_windows_next(struct series_windows *w, struct err *e)

@@ -19,12 +19,17 @@ struct series_windows {
     bool has_key; /* the query selects only the series with 'key' */
     struct buf key;
     size_t window_count;
+    size_t count_max; /* of each window after the first */
 };
 
 /* Reads no file. It borrows the view, and uses only the query's table, times and tag filters. Fails
  * like scan_request_init(). Call series_windows_deinit() also after an error. */
 MUST_CHECK enum err_code series_windows_init(struct series_windows *w, const struct tsdb_view *v,
                                              const struct tsdb_query *query, struct err *e);
+/* Leaves out the first window, for a scan that searches the active series itself. It borrows the
+ * request. Only series_windows_next() and series_windows_deinit() may follow. */
+void series_windows_init_rest(struct series_windows *w, const struct tsdb_view *v,
+                              const struct scan_request *r);
 void series_windows_deinit(struct series_windows *w); /* accepts a zeroed struct */
 /* Whether the query may select series of ended files. */
 bool series_windows_read_files(const struct series_windows *w);

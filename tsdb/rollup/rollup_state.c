@@ -366,3 +366,14 @@ struct rollups *rollups_decode(struct cursor *in, const struct catalog *c)
     }
     return r;
 }
+
+int64_t rollups_last_row_time(const struct rollups *all, uint64_t table_id, int64_t until)
+{
+    int64_t width = 0;
+    for (size_t i = 0; i < rollups_count(all); i++) {
+        if (all->items[i]->source_id == table_id && all->items[i]->scale.width > width) {
+            width = all->items[i]->scale.width;
+        }
+    }
+    return until < INT64_MAX - width ? until + width : INT64_MAX;
+}

@@ -108,4 +108,8 @@ void rollups_encode(const struct rollups *r, struct buf *out);
 /* Sets in->bad if it is malformed, or does not fit the catalog. */
 struct rollups *rollups_decode(struct cursor *in, const struct catalog *c);
 
+/* Bounds the times of a table's rows that count in buckets which start up to 'until'. A reader of
+ * those buckets needs the series with such rows, because a bucket may not be stored yet. */
+int64_t rollups_last_row_time(const struct rollups *all, uint64_t table_id, int64_t until);
+
 #endif

@@ -5,7 +5,7 @@
  * bitmap of the records that fit the other matchers, and only their pages are read. */
 #include "promql/stored/promql_stored.h"
 #include "tsdb/metrics/ended_labels.h"
-#include "tsdb/query/series_search.h"
+#include "tsdb/rollup/rollup_state.h"
 
 enum { WORD_BITS = 64, SKIPPED_RECORDS_MAX = 16 };
 
@@ -271,7 +271,8 @@ static bool plan(struct finder *f)
         f->labels.tag_ids[i] = tag->id;
         are_primary &= tag->primary;
     }
-    f->choice = series_search_times(g->view, g->table, g->from, g->until);
+    f->choice = series_between(
+        g->from, rollups_last_row_time(g->view->version->rollups, g->table->id, g->until));
     f->choice.tag_id = f->labels.tag_ids[METRIC_TAG_NAME];
     for (uint32_t i = 0; i < search->matchers.count; i++) {
         const struct promql_matcher *m = search->matchers.items[i];
