@@ -2,13 +2,13 @@
 /* Restores what belongs to a database as a whole: its definition, settings and rules. Also names
  * the grants that are lost. */
 #include "sql/restore/restorer.h"
-#include "sql/restore/row_batches.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/keep_clause.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
 #include "tsdb/catalog/policy_links.h"
+#include "tsdb/query/row_batches.h"
 
 static const struct database *old_of(const struct restorer *r)
 {

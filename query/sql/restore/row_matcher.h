@@ -14,7 +14,7 @@
 
 #include "sql/restore/field_map.h"
 #include "sql/restore/row_bag.h"
-#include "sql/restore/row_batches.h"
+#include "tsdb/query/row_batches.h"
 
 enum row_verdict { ROW_MISSING, ROW_PRESENT, ROW_DISPLACED, ROW_EXPIRED, ROW_VERDICT_COUNT };
 

@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "sql/temporary/temporary_store.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/table_edit.h"
+#include "tsdb/temporary/temporary_store.h"
 
 enum {
     COPY_COUNT = 2, /* each row is held twice: in the steps and in the readable view */

@@ -7,11 +7,11 @@
  * with the steps when a statement asks for it, and is rebuilt if it has discarded steps. A commit
  * compacts the steps into plain writes once about a quarter of them is garbage, so a session can
  * fill and empty a table for ever. One thread. */
-#ifndef TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_STORE_H
-#define TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_STORE_H
+#ifndef TIDEMARK_TSDB_TEMPORARY_TEMPORARY_STORE_H
+#define TIDEMARK_TSDB_TEMPORARY_TEMPORARY_STORE_H
 
 #include "proto/table_steps.h"
-#include "sql/temporary/temporary_reading.h"
+#include "tsdb/temporary/temporary_reading.h"
 
 struct temporary_store;
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keeps a session's temporary tables as a list of steps, with rollback, garbage estimates and
  * compaction. */
-#include "sql/temporary/temporary_store.h"
+#include "tsdb/temporary/temporary_store.h"
 
 #include "base/check.h"
 #include "base/mem.h"

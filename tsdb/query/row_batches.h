@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads all rows of a table in batches that fit one write, series by series. One thread. */
-#ifndef TIDEMARK_SQL_RESTORE_ROW_BATCHES_H
-#define TIDEMARK_SQL_RESTORE_ROW_BATCHES_H
+#ifndef TIDEMARK_TSDB_QUERY_ROW_BATCHES_H
+#define TIDEMARK_TSDB_QUERY_ROW_BATCHES_H
 
 #include "tsdb/ended/series_cursor.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Builds the readable view of a session's temporary tables, and copies its rows into write requests
  * for compaction. */
-#include "sql/temporary/temporary_reading.h"
+#include "tsdb/temporary/temporary_reading.h"
 
 #include "base/check.h"
 #include "base/mem.h"

@@ -5,7 +5,7 @@
     "CREATE TABLE t (ts timestamptz, k int, s text, PRIMARY KEY (k, ts)); INSERT INTO t SELECT "   \
     "to_timestamp(i), i % 3, repeat('x', 20000) FROM generate_series(1, 150) i"
 
-TEST(row_batches, long_rows_take_several_batches_with_progress)
+TEST(restore_batches, long_rows_take_several_batches_with_progress)
 {
     struct restore_fixture f;
     struct session_client *c = restore_fixture_open(&f, LONG_ROWS);
@@ -19,7 +19,7 @@ TEST(row_batches, long_rows_take_several_batches_with_progress)
     session_fixture_close(&f.session);
 }
 
-TEST(row_batches, a_node_without_memory_refuses)
+TEST(restore_batches, a_node_without_memory_refuses)
 {
     struct restore_fixture f;
     struct session_client *c = restore_fixture_open(&f, LONG_ROWS);

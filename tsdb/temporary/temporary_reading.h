@@ -2,8 +2,8 @@
 /* The rows of a session's temporary tables in a form that scans can read: an overlay
  * (tsdb/transaction/overlay.h) on an empty snapshot. It shares nothing with the node's state, so it
  * lasts across transactions and keeps no old version alive. One thread. */
-#ifndef TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_READING_H
-#define TIDEMARK_SQL_CHANGES_TEMPORARY_TEMPORARY_READING_H
+#ifndef TIDEMARK_TSDB_TEMPORARY_TEMPORARY_READING_H
+#define TIDEMARK_TSDB_TEMPORARY_TEMPORARY_READING_H
 
 #include "tsdb/transaction/overlay.h"
 #include "tsdb/view.h"

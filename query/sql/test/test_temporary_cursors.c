@@ -4,7 +4,7 @@
 #define DIGEST "SELECT count(*), md5(string_agg(s::text, ',' ORDER BY id)) FROM s"
 
 /* Dropping the ballast makes the commit compact the store, which copies all other rows. */
-TEST(temporary_reading, copies_every_type_and_leaves_open_cursors_alone)
+TEST(temporary_cursors, copies_every_type_and_leaves_open_cursors_alone)
 {
     struct session_fixture f;
     struct session_client *c = tables_fixture_open(&f);
@@ -31,7 +31,7 @@ TEST(temporary_reading, copies_every_type_and_leaves_open_cursors_alone)
     session_fixture_close(&f);
 }
 
-TEST(temporary_reading, counts_as_memory_while_a_cursor_keeps_it)
+TEST(temporary_cursors, counts_as_memory_while_a_cursor_keeps_it)
 {
     struct session_fixture f;
     struct session_client *c = tables_fixture_open(&f);

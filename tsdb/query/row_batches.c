@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Collects the rows of several series into one batch. */
-#include "sql/restore/row_batches.h"
+#include "tsdb/query/row_batches.h"
 
 #include "base/mem.h"
 

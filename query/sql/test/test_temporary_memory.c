@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/test/tables_fixture.h"
 
-TEST(temporary_store, gives_back_the_memory_of_rows_that_are_gone)
+TEST(temporary_memory, gives_back_the_memory_of_rows_that_are_gone)
 {
     static const char *const removals[] = {"DELETE FROM s", "DELETE FROM s WHERE a <> ''",
                                            "TRUNCATE s"};
@@ -27,7 +27,7 @@ TEST(temporary_store, gives_back_the_memory_of_rows_that_are_gone)
     session_fixture_close(&f);
 }
 
-TEST(temporary_store, has_a_limit_for_each_session)
+TEST(temporary_memory, has_a_limit_for_each_session)
 {
     struct session_fixture f;
     struct session_client *c = tables_fixture_open(&f);
