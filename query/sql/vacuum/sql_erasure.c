@@ -10,11 +10,10 @@
 #include "sql/session/sql_figures.h"
 #include "tsdb/changes/slots.h"
 #include "tsdb/rollup/rollup_state.h"
-#include "tsdb/series/retirement.h"
-#include "tsdb/series/series_sweep.h"
 #include "tsdb/state/archive_state.h"
 #include "tsdb/tier/tier_state.h"
 #include "tsdb/transaction/recall.h"
+#include "tsdb/vacuum/erasure_remains.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -129,16 +128,6 @@ struct sql_erasure *sql_erasure_begin(struct sql_execution *x, const uint64_t *i
 
 /* --- replaced rows --- */
 
-static bool has_erased_table(const struct sql_erasure *er, const struct part *p)
-{
-    for (size_t i = 0; i < er->count; i++) {
-        if (extents_find(part_extents(p), er->ids[i]) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Fails the statement if a part of an erased table was not rewritten. A vacuum skips the parts that
  * it cannot read. */
 static void check_parts(struct sql_erasure *er, uint64_t index)
@@ -147,19 +136,9 @@ static void check_parts(struct sql_erasure *er, uint64_t index)
     if (view == NULL) {
         return;
     }
-    const struct part_set *parts = view->version->parts;
-    for (unsigned i = 0; i < VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < parts->counts[i]; j++) {
-            const struct part *p = parts->items[i][j];
-            if (part_info(p)->index_deletes < index && has_erased_table(er, p)) {
-                char name[PART_NAME_SIZE];
-                part_name(part_info(p)->hash, name);
-                sql_fail(
-                    er->x->context, SQLSTATE_DATA_CORRUPTED,
-                    "cannot erase: %s is corrupt, and was not rewritten; see `tidemark status`",
-                    name);
-            }
-        }
+    struct err e;
+    if (erasure_check_parts(view, er->ids, er->count, index, &e) != ERR_OK) {
+        sql_fail_with(er->x->context, &e);
     }
     er->x->backend->unpin(er->x->backend->self, view);
 }
@@ -234,30 +213,20 @@ static void await_series(struct sql_erasure *er, uint64_t id, uint64_t index)
     struct sql_execution *x = er->x;
     uint64_t ask_ms = 0;
     struct tsdb_view *view = NULL;
-    uint64_t series_id = 0;
-    uint64_t swept_index = 0;
-    for (bool done = false; !done && (view = pin(x, true)) != NULL;) {
-        const struct table *t = stored_table(view, id);
-        bool found = false;
+    for (struct erasure_watch w = {0}; !w.is_done && (view = pin(x, true)) != NULL;) {
         struct err e;
-        if (t == NULL || table_has_row_ids(t)) {
-            done = true;
-        } else if (series_id == UINT64_MAX) {
-            swept_index = swept_index != 0 ? swept_index : view->index;
-            found = retirement_has_stale(t, swept_index);
-            done = !found;
-        } else if (series_sweep_find(view, t, index, &series_id, &found, &e) != ERR_OK) {
+        if (erasure_watch_step(&w, view, stored_table(view, id), index, &e) != ERR_OK) {
             sql_fail_with(x->context, &e);
         }
         x->backend->unpin(x->backend->self, view);
-        if (found && now_ms(er) >= ask_ms) {
+        if (w.waits && now_ms(er) >= ask_ms) {
             ask_ms = now_ms(er) + ASK_AGAIN_MS;
             (void)propose(x, (struct vacuum_order){.erases_tags = true});
         }
-        if (found) {
+        if (w.waits) {
             x->backend->pause(x->backend->self, POLL_MS);
         }
-        if (found && is_time_to_warn(er)) {
+        if (w.waits && is_time_to_warn(er)) {
             sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
                                "the erasure waits for the leader to remove empty series");
         }
