@@ -11,6 +11,7 @@
 #include "proto/wire.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/schema_rules.h"
+#include "tsdb/catalog/table_role.h"
 
 bool influx_plan_changes(const struct influx_query *q)
 {
@@ -127,22 +128,21 @@ static void drop_database(const struct influx_query *q, struct influx_plan *plan
     add_command(plan, COMMAND_DROP_DATABASE, &body);
 }
 
-/* Whether 't' is a replacing table of database 'd'. Other kinds of table never inherit the
+/* Steps through the replacing tables of database 'd'. Other kinds of table never inherit the
  * database's retention. */
-static bool follows_policy(const struct table *t, const struct database *d)
+static const struct table *next_follower(const struct catalog *c, const struct database *d,
+                                         size_t *position)
 {
-    return table_traits(t)->replaces_duplicates && table_is_base_table(t) &&
-           strcmp(t->database, d->name) == 0;
+    const struct table *t = NULL;
+    do {
+        t = catalog_next(c, TABLES_LISTED, d->name, position);
+    } while (t != NULL && !table_traits(t)->replaces_duplicates);
+    return t;
 }
 
 static bool has_tables(const struct catalog *c, const struct database *d)
 {
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        if (follows_policy(catalog_table(c, i), d)) {
-            return true;
-        }
-    }
-    return false;
+    return next_follower(c, d, &(size_t){0}) != NULL;
 }
 
 static struct policy_link link_of(const struct influx_query *q)
@@ -269,9 +269,9 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
     if (code != ERR_OK) {
         return code;
     }
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        const struct table *t = catalog_table(c, i);
-        if (follows_policy(t, d) && t->retention_ms == d->retention_ms) {
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
+        if (t->retention_ms == d->retention_ms) {
             alter_table(plan, t, q->duration_ms);
         }
     }

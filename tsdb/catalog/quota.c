@@ -12,6 +12,7 @@
 #include "proto/wire.h"
 #include "tsdb/catalog/catalog_state.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_role.h"
 
 enum { ROW_ID_FIELDS = 2 }; /* the hidden fields of table_has_row_ids() */
 
@@ -77,7 +78,7 @@ enum err_code quota_inherit(const struct database *parent, struct database *d, s
 
 struct catalog_share quota_share_of(const struct table *t)
 {
-    if (t == NULL || table_is_unlisted(t)) {
+    if (t == NULL || !table_is_among(t, TABLES_COUNTED)) {
         return (struct catalog_share){0};
     }
     return (struct catalog_share){1, t->column_count + t->tag_count -
@@ -118,8 +119,9 @@ static uint64_t count_use(const struct catalog *c, const struct database *d, enu
     uint64_t count = 0;
     for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c, i);
-        count +=
-            table_counts_series(t) && !t->declared.is_filling ? series_set_count(t->series) : 0;
+        count += table_counts_series(t) && table_is_among(t, TABLES_COUNTED)
+                     ? series_set_count(t->series)
+                     : 0;
     }
     return count;
 }

@@ -10,6 +10,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire_message.h"
 #include "tsdb/access/access.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/settings/parameter.h"
 #include "tsdb/state/db.h"
 
@@ -201,7 +202,7 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
     uint64_t count = 0;
     for (size_t i = first; i < end; i++) {
         const struct table *t = catalog_table(v->catalog, i);
-        if (table_is_unlisted(t) ||
+        if (!table_is_among(t, TABLES_LISTED) ||
             !access_may_see(v->access, asker.actor, bytes_str(t->database), bytes_str(t->name))) {
             continue;
         }

@@ -14,6 +14,7 @@
 #include "sql/types/sql_numeric.h"
 #include "sql/types/sql_text.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/series/series_limits.h"
 
 enum { OF_ROWS = 1, OF_INDEX = 2 };
@@ -121,10 +122,9 @@ static bool sum_sizes(struct sql_call *call, const char *database)
 {
     const struct catalog *catalog = call->context->catalog;
     call->result.integer = 0;
-    for (size_t i = 0; catalog != NULL && i < catalog_table_count(catalog); i++) {
-        const struct table *t = catalog_table(catalog, i);
-        if ((database == NULL || strcmp(t->database, database) == 0) &&
-            sql_class_may_see(call->context, t)) {
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(catalog, TABLES_NAMED, database, &at)) != NULL;) {
+        if (sql_class_may_see(call->context, t)) {
             call->result.integer += size_of(call->context, t, OF_ROWS | OF_INDEX);
         }
     }

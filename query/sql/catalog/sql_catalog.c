@@ -12,6 +12,7 @@
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/parser/sql_parser.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 
 static const struct {
     const char *name;
@@ -61,13 +62,13 @@ static void suggest_table(struct sql_context *c, const char *name)
 {
     const char *best = NULL;
     const struct table *elsewhere = NULL;
-    for (size_t i = 0; c->catalog != NULL && i < catalog_table_count(c->catalog); i++) {
-        const struct table *t = catalog_table(c->catalog, i);
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(c->catalog, TABLES_NAMED, NULL, &at)) != NULL;) {
         const char *pair[] = {t->name, best};
         if (!sql_class_may_see(c, t)) {
             continue;
         }
-        if (strcmp(t->database, c->settings->database) == 0 || table_is_temporary(t)) {
+        if (sql_is_local(c, t)) {
             best = suggestion_find(name, pair, best != NULL ? 2 : 1);
         } else if (strcmp(t->name, name) == 0) {
             elsewhere = t;

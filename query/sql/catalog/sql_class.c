@@ -5,23 +5,18 @@
 
 #include <stdio.h>
 
-#include "base/check.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/core/sql_stop.h"
 #include "tsdb/catalog/declared_comment.h"
+#include "tsdb/catalog/table_role.h"
 
 enum { UTF8_SIZE_MAX = 4 };
 
 static size_t stored_count(const struct sql_context *c)
 {
     return c->catalog != NULL ? catalog_table_count(c->catalog) : 0;
-}
-
-static bool is_local(const struct sql_context *c, const struct table *t)
-{
-    return strcmp(t->database, c->settings->database) == 0 || table_is_temporary(t);
 }
 
 const struct table *sql_history_table(const struct sql_context *c, const struct table *t)
@@ -33,12 +28,13 @@ const struct table *sql_history_table(const struct sql_context *c, const struct 
 
 bool sql_class_may_see(const struct sql_context *c, const struct table *t)
 {
-    if (table_is_history(t) && !t->declared.is_filling) {
-        t = sql_history_table(c, t);
+    if (!table_is_among(t, TABLES_NAMED)) {
+        return false;
     }
+    t = sql_history_table(c, t);
     const struct declarations *d = &t->declared;
-    if (d->is_filling || sql_may_see(c->settings, t->database, t->name)) {
-        return !d->is_filling;
+    if (sql_may_see(c->settings, t->database, t->name)) {
+        return true;
     }
     const struct table *owner = table_is_sequence(t) && d->dependency_count > 0
                                     ? catalog_relation(c->catalog, d->dependencies[0].relation_id)
@@ -50,7 +46,7 @@ struct sql_class sql_class_of_table(const struct sql_context *c, const struct ta
 {
     struct sql_class k = {.oid = sql_relation_oid(t),
                           .kind = (char)(table_is_rollup(t) ? 'm' : table_traits(t)->relkind),
-                          .schema = is_local(c, t) ? sql_schema_of(t) : t->database,
+                          .schema = sql_is_local(c, t) ? sql_schema_of(t) : t->database,
                           .stored = t};
     memcpy(k.name, t->name, sizeof k.name);
     return k;
@@ -76,9 +72,10 @@ static struct sql_class of_virtual(const struct sql_virtual_table *v)
 
 bool sql_class_next_defined(struct sql_context *c, size_t *position, struct sql_class *out)
 {
-    while (*position < stored_count(c) && sql_continue(c)) {
-        const struct table *t = catalog_table(c->catalog, (*position)++);
-        if (is_local(c, t) && !table_is_history(t) && sql_class_may_see(c, t)) {
+    const struct table *t = NULL;
+    while (sql_continue(c) &&
+           (t = catalog_next(c->catalog, TABLES_LISTED, NULL, position)) != NULL) {
+        if (sql_is_local(c, t) && sql_class_may_see(c, t)) {
             *out = sql_class_of_table(c, t);
             return true;
         }
@@ -101,7 +98,7 @@ bool sql_class_next_constraint(struct sql_context *c, size_t *position, struct s
     while (*position < stored_count(c) * SQL_CONSTRAINT_PLACES && sql_continue(c)) {
         const struct table *t = catalog_table(c->catalog, *position / SQL_CONSTRAINT_PLACES);
         size_t place = *position % SQL_CONSTRAINT_PLACES;
-        if (is_local(c, t) && sql_class_may_see(c, t) &&
+        if (sql_is_local(c, t) && sql_class_may_see(c, t) &&
             sql_constraint_at(c->catalog, t, place, out)) {
             (*position)++;
             return true;
@@ -146,7 +143,7 @@ struct sql_relation sql_relation_of_oid(const struct sql_context *c, int64_t oid
     const struct table *t = oid > SQL_OID_FIRST_TABLE && c->catalog != NULL
                                 ? catalog_relation(c->catalog, (uint64_t)oid - SQL_OID_FIRST_TABLE)
                                 : NULL;
-    return (struct sql_relation){.stored = t != NULL && !t->declared.is_filling ? t : NULL};
+    return (struct sql_relation){.stored = t != NULL && table_is_among(t, TABLES_NAMED) ? t : NULL};
 }
 
 static bool of_relation(const struct sql_context *c, struct sql_relation r, struct sql_class *out)
@@ -179,10 +176,9 @@ bool sql_class_of_oid(const struct sql_context *c, int64_t oid, struct sql_class
 static bool find_index(const struct sql_context *c, const char *database, const char *name,
                        struct sql_class *out)
 {
-    for (size_t i = 0; i < stored_count(c); i++) {
-        const struct table *t = catalog_table(c->catalog, i);
-        bool may_match = strcmp(t->database, database) == 0 &&
-                         (t->name[0] == name[0] || declarations_constraint_named(t, name) != NULL);
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(c->catalog, TABLES_LISTED, database, &at)) != NULL;) {
+        bool may_match = t->name[0] == name[0] || declarations_constraint_named(t, name) != NULL;
         struct sql_constraint k;
         for (size_t place = 0; may_match && sql_constraint_at(c->catalog, t, place, &k); place++) {
             if (k.index_oid != 0 && strcmp(k.name, name) == 0 && sql_class_may_see(c, t)) {
@@ -223,14 +219,11 @@ struct sql_relation sql_relation_in(const struct sql_context *c, const char *dat
 {
     const struct sql_virtual_table *v =
         sql_virtual_find(name.schema != NULL ? name.schema : "pg_catalog", name.name);
-    struct table *t = NULL;
     database = database_of(c, name, database);
-    if (v != NULL || c->catalog == NULL || database == NULL ||
-        catalog_find(c->catalog, bytes_str(database), bytes_str(name.name), &t, NULL) != ERR_OK) {
+    if (v != NULL || c->catalog == NULL || database == NULL) {
         return (struct sql_relation){.virtual = v};
     }
-    CHECK(t != NULL);
-    return (struct sql_relation){.stored = t->declared.is_filling ? NULL : t};
+    return (struct sql_relation){.stored = catalog_named(c->catalog, database, name.name)};
 }
 
 bool sql_class_of_name(const struct sql_context *c, struct sql_table_name name,

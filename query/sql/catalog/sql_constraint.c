@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 
 /* Layout of the offsets that are added to SQL_OID_FIRST_INDEX and SQL_OID_FIRST_CONSTRAINT.
  * Implicit primary keys come first, and use their relation id as the offset. */
@@ -89,7 +90,7 @@ bool sql_constraint_at(const struct catalog *catalog, const struct table *t, siz
                        struct sql_constraint *out)
 {
     size_t first = table_traits(t)->replaces_duplicates ? 1 : 0;
-    if (place >= first + t->declared.constraint_count || t->declared.is_filling) {
+    if (place >= first + t->declared.constraint_count || !table_is_among(t, TABLES_NAMED)) {
         return false;
     }
     *out = sql_constraint_of(

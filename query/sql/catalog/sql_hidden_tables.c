@@ -5,16 +5,17 @@
 
 #include "sql/catalog/sql_class.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 
 static const char stand_in[] = "(tables that the user cannot see)";
 
 static bool is_due(const struct sql_context *c)
 {
-    size_t count = c->catalog != NULL && sql_is_pg_dump(c) ? catalog_table_count(c->catalog) : 0;
-    for (size_t i = 0; i < count; i++) {
-        const struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, c->settings->database) == 0 && !table_is_unlisted(t) &&
-            !sql_class_may_see(c, t)) {
+    const struct catalog *dumped = sql_is_pg_dump(c) ? c->catalog : NULL;
+    const struct table *t = NULL;
+    for (size_t at = 0;
+         (t = catalog_next(dumped, TABLES_DUMPED, c->settings->database, &at)) != NULL;) {
+        if (!sql_class_may_see(c, t)) {
             return true;
         }
     }

@@ -55,3 +55,8 @@ bool sql_refuse_temporary(struct sql_context *c, const struct table *t, const ch
     sql_hint(c, "It exists only in this session. Use a permanent %s.", noun);
     return false;
 }
+
+bool sql_is_local(const struct sql_context *c, const struct table *t)
+{
+    return strcmp(t->database, c->settings->database) == 0 || table_is_temporary(t);
+}

@@ -22,6 +22,8 @@ static inline bool sql_is_temporary_schema(const char *schema)
     return schema != NULL && strcmp(schema, SQL_TEMPORARY_SCHEMA) == 0;
 }
 
+/* Whether 't' is temporary or in the session's database. */
+bool sql_is_local(const struct sql_context *c, const struct table *t);
 /* Whether the context's catalog has a temporary relation. */
 bool sql_has_temporary(const struct sql_context *c);
 /* Whether the unqualified 'name' resolves to a temporary relation or index. */

@@ -7,6 +7,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_activity.h"
 #include "sql/types/sql_time.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
 
@@ -72,9 +73,9 @@ void sql_vacuum_fill_database(struct sql_row *r, const char *database)
     uint64_t frozen = r->context->view->index + 1;
     uint64_t vacuum_ms = 0;
     uint64_t analyze_ms = 0;
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        const struct table *t = catalog_table(catalog, i);
-        if (strcmp(t->database, database) == 0 && table_is_base_table(t)) {
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(catalog, TABLES_LISTED, database, &at)) != NULL;) {
+        if (table_traits(t)->holds_rows) {
             struct vacuum_table record = record_of(r, t);
             frozen = lower(frozen, frozen_id(t, &record));
             vacuum_ms = later(

@@ -7,6 +7,7 @@
  * In PostgreSQL, disabled triggers skip the checks in all sessions. Here they only move the checks
  * of one session to the commit, so no row without its parent is ever stored. */
 #include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_temporary_names.h"
 #include "sql/constraints/key_checks.h"
 #include "tsdb/catalog/catalog_lists.h"
 
@@ -153,8 +154,7 @@ static void choose_named(struct sql_execution *x, const struct catalog *catalog,
     for (size_t i = 0; i < catalog_list_count(catalog, CATALOG_LINKED); i++) {
         const struct table *table = catalog_list_at(catalog, CATALOG_LINKED, i);
         const struct constraint *k = declarations_constraint_named(table, name->name);
-        if (k == NULL ||
-            (strcmp(table->database, c->settings->database) != 0 && !table_is_temporary(table)) ||
+        if (k == NULL || !sql_is_local(c, table) ||
             !sql_may_see(c->settings, table->database, table->name)) {
             continue;
         }

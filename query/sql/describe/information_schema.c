@@ -5,6 +5,7 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/types/sql_numeric.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 
 static void set_table(struct sql_row *r, const struct sql_class *k)
 {
@@ -21,7 +22,7 @@ static const char *yes_or_no(bool yes)
 /* A materialized view is listed as a view, like a continuous aggregate of TimescaleDB. */
 static bool is_view(const struct sql_class *k)
 {
-    return k->kind == 'v' || (k->kind == 'm' && !table_is_history(k->stored));
+    return k->kind == 'v' || (k->kind == 'm' && table_is_among(k->stored, TABLES_LISTED));
 }
 
 static bool is_writable(const struct sql_class *k)

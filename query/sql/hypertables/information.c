@@ -2,14 +2,14 @@
 /* The views of timescaledb_information. A column for which Tidemark has no data is null. */
 #include "sql/catalog/sql_class.h"
 #include "sql/rollups/rollups.h"
+#include "tsdb/catalog/table_role.h"
 
 /* Steps through the visible hypertables of the session's database. Returns NULL after the last. */
 static const struct table *next_hypertable(const struct sql_context *c, size_t *position)
 {
-    while (c->catalog != NULL && *position < catalog_table_count(c->catalog)) {
-        const struct table *t = catalog_table(c->catalog, (*position)++);
-        if (table_traits(t)->tags_are_columns && table_is_base_table(t) &&
-            strcmp(t->database, c->settings->database) == 0 && sql_class_may_see(c, t)) {
+    const struct table *t = NULL;
+    while ((t = catalog_next(c->catalog, TABLES_LISTED, c->settings->database, position)) != NULL) {
+        if (table_traits(t)->tags_are_columns && sql_class_may_see(c, t)) {
             return t;
         }
     }

@@ -15,6 +15,7 @@
 #include "sql/types/sql_json.h"
 #include "sql/types/sql_jsonb.h"
 #include "sql/types/sql_time.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/catalog/time_unit.h"
 
 enum { FIRST_ID = 1000, IDS_PER_KIND = 700000000, DAY_MS = 86400000, MS_NANOS = 1000000 };
@@ -58,8 +59,7 @@ static uint64_t pause_ms(const struct sql_context *c)
 
 static bool is_visible(const struct sql_context *c, const struct table *t)
 {
-    return !t->internal && strcmp(t->database, c->settings->database) == 0 &&
-           sql_class_may_see(c, t);
+    return strcmp(t->database, c->settings->database) == 0 && sql_class_may_see(c, t);
 }
 
 /* --- listing jobs --- */
@@ -106,7 +106,7 @@ static bool next_job(struct sql_row *r, size_t *position, struct job *out)
         enum job_kind kind = (*position)++ % 2 == 0 ? JOB_RETENTION : JOB_REFRESH;
         bool exists =
             kind == JOB_RETENTION ? t->retention_ms > 0 : t->declared.rollup.start_offset.is_set;
-        if (exists && !table_is_history(t) && is_visible(c, t)) {
+        if (exists && table_is_among(t, TABLES_LISTED) && is_visible(c, t)) {
             *out = job_of(r->arena, kind, t);
             return true;
         }

@@ -16,7 +16,7 @@ static uint64_t add_tables(struct sql_row *r)
     uint64_t sum = 0;
     for (size_t i = 0; c->catalog != NULL && i < catalog_table_count(c->catalog); i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        const struct table *stored = table_is_rollup(t) ? t->store : t;
+        const struct table *stored = catalog_stored_table(c->catalog, i);
         if (!table_traits(stored)->holds_rows || table_is_temporary(t) || !sql_continue(c)) {
             continue;
         }

@@ -4,6 +4,7 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/restore/restorer.h"
 #include "sql/statements/definitions.h"
+#include "tsdb/catalog/table_role.h"
 
 static void print_change(const char *table, const char *verb, const char *constraint,
                          struct buf *out)
@@ -76,10 +77,10 @@ static void complete_item(struct restorer *r, const struct restore_item *item, b
 /* DROP TABLE ... CASCADE takes the foreign keys of other tables with it. */
 static void add_references(struct restorer *r, const struct table *parent)
 {
-    for (size_t i = 0; i < catalog_table_count(r->source.catalog); i++) {
-        const struct table *t = catalog_table(r->source.catalog, i);
-        for (size_t k = 0;
-             t != parent && !t->declared.is_filling && k < t->declared.constraint_count; k++) {
+    const struct table *t = NULL;
+    for (size_t at = 0;
+         (t = catalog_next(r->source.catalog, TABLES_RESTORED, NULL, &at)) != NULL;) {
+        for (size_t k = 0; t != parent && k < t->declared.constraint_count; k++) {
             if (t->declared.constraints[k].parent_id == table_relation_id(parent)) {
                 add_constraint(r, t, &t->declared.constraints[k]);
             }
@@ -96,7 +97,7 @@ void restore_constraints(struct restorer *r)
     for (unsigned round = 0; round < 2; round++) {
         for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
             const struct restore_item *item = r->items.items[i];
-            if (!item->is_left_out && !table_is_history(item->old)) {
+            if (!item->is_left_out && table_is_among(item->old, TABLES_RESTORED)) {
                 complete_item(r, item, round == 1);
             }
         }

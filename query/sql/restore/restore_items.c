@@ -5,25 +5,17 @@
 #include "sql/tables/sql_dependents.h"
 #include "sql/transfer/export_state.h"
 #include "tsdb/catalog/history.h"
-
-static const struct table *find(const struct catalog *c, const char *database, const char *name)
-{
-    struct table *t = NULL;
-    return catalog_find(c, bytes_str(database), bytes_str(name), &t, NULL) == ERR_OK &&
-                   !t->declared.is_filling
-               ? t
-               : NULL;
-}
+#include "tsdb/catalog/table_role.h"
 
 const struct table *restore_find_named(const struct restorer *r, const struct catalog *c)
 {
-    const struct table *t = find(c, r->old_database, r->tree->name.name);
+    const struct table *t = catalog_named(c, r->old_database, r->tree->name.name);
     return t == NULL && r->relation_id != 0 ? catalog_relation(c, r->relation_id) : t;
 }
 
 const struct table *restore_find_live(const struct restorer *r, const char *name)
 {
-    return find(r->x->context->catalog, r->database, name);
+    return catalog_named(r->x->context->catalog, r->database, name);
 }
 
 const struct table *restore_need_live(const struct restorer *r, const char *name)
@@ -76,29 +68,22 @@ static void list_database(struct restorer *r, struct sql_list *relations)
         sql_fail(r->x->context, SQLSTATE_INVALID_CATALOG_NAME, "the %s has no database \"%s\"",
                  source_noun(r), r->old_database);
     }
-    for (size_t i = 0; i < catalog_table_count(c); i++) {
-        struct table *t = catalog_table(c, i);
-        if (strcmp(t->database, r->old_database) == 0 && !t->declared.is_filling &&
-            !table_is_history(t)) {
-            sql_list_add(r->old_arena, relations, t);
-        }
+    struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(c, TABLES_RESTORED, r->old_database, &at)) != NULL;) {
+        sql_list_add(r->old_arena, relations, t);
     }
 }
 
 static void list_relation(struct restorer *r, struct sql_list *relations)
 {
     const struct table *t = restore_find_named(r, r->source.catalog);
-    if (t == NULL || table_is_history(t)) {
+    if (t == NULL || !table_is_among(t, TABLES_RESTORED)) {
         sql_fail(r->x->context, SQLSTATE_UNDEFINED_TABLE,
                  "the %s has no relation \"%s\" in database \"%s\"", source_noun(r),
                  r->tree->name.name, r->old_database);
         return;
     }
-    struct sql_named named = {table_is_sequence(t) ? SQL_RELATION_SEQUENCE : SQL_RELATION_TABLE, t,
-                              NULL};
-    if (table_is_view(t)) {
-        named.kind = table_is_rollup(t) ? SQL_RELATION_MATERIALIZED_VIEW : SQL_RELATION_VIEW;
-    }
+    const struct sql_named named = {sql_relation_kind_of(t), t, NULL};
     add_once(r->old_arena, relations, t);
     if (!sql_named_is(r->x->context, named, r->tree->kind) || restore_is_copy(r)) {
         return;
@@ -108,7 +93,7 @@ static void list_relation(struct restorer *r, struct sql_list *relations)
         uint64_t id = table_relation_id(relations->items[i]);
         for (size_t place = 0;
              (t = sql_next_dependent(r->source.catalog, id, NULL, &place)) != NULL;) {
-            if (table_is_view(t) && !t->declared.is_filling && !table_is_history(t)) {
+            if (table_is_view(t) && table_is_among(t, TABLES_RESTORED)) {
                 add_once(r->old_arena, relations, t);
             }
         }

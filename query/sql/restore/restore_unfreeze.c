@@ -7,6 +7,7 @@
 #include "sql/dml/buckets/bucket_walk.h"
 #include "sql/restore/restorer.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -123,8 +124,8 @@ static int64_t unfreeze_if_newer(struct restorer *r, const struct tsdb_view *bef
                                  const struct table *view, int64_t frozen_min)
 {
     int64_t frozen = rollup_frozen_in(before, view);
-    if (frozen <= frozen_min || view->declared.is_filling || restore_includes(r, view->id) ||
-        sql_failed(r->x->context)) {
+    if (frozen <= frozen_min || !table_is_among(view, TABLES_NAMED) ||
+        restore_includes(r, view->id) || sql_failed(r->x->context)) {
         return frozen;
     }
     const struct restore_item item = {

@@ -14,6 +14,7 @@
 #include "sql/statements/definitions.h"
 #include "sql/statements/keep_clause.h"
 #include "sql/types/sql_encoding.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/schema_rules.h"
@@ -503,12 +504,8 @@ static void run_alter(struct sql_execution *x)
 
 static bool has_tables(const struct catalog *catalog, const char *database)
 {
-    for (size_t i = 0; i < catalog_table_count(catalog); i++) {
-        if (strcmp(catalog_table(catalog, i)->database, database) == 0) {
-            return true;
-        }
-    }
-    return false;
+    struct table_range all = catalog_tables_of(catalog, bytes_str(database));
+    return all.first < all.end;
 }
 
 static void run_drop(struct sql_execution *x)

@@ -10,8 +10,8 @@
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/parser/sql_print.h"
-#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/catalog/table_role.h"
 
 enum { GRACE_MS = 86400000 };
 
@@ -195,7 +195,7 @@ void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t reten
 /* Returns what a user must know about a table whose database gets KEEP, or NULL. */
 static const char *remark_on(const struct table *t, const struct keep_clause *k)
 {
-    if (table_has_row_ids(t) || t->declared.is_filling) {
+    if (table_has_row_ids(t)) {
         return NULL;
     }
     if (!table_can_have_history(t)) {
@@ -249,9 +249,8 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     if (d != NULL) {
         keep_tell_of_shortening(x, &d->history, k);
     }
-    struct table_range range = catalog_tables_of(before, bytes_str(name));
-    for (size_t i = range.first; i < range.end; i++) {
-        const struct table *t = catalog_table(before, i);
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
         if (remark_on(t, k) != NULL) {
             sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "table \"%.63s\" %s",
                                t->name, remark_on(t, k));

@@ -6,6 +6,7 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/catalog/table_role.h"
 
 static void return_texts(struct sql_binding *b, const char *first, const char *second)
 {
@@ -144,9 +145,10 @@ static void add_table_retention(struct sql_execution *x, const struct table *t)
 static void run_tables(struct sql_execution *x)
 {
     const struct database *d = need_database(x);
-    for (size_t i = 0; d != NULL && i < catalog_table_count(x->context->catalog); i++) {
-        const struct table *t = catalog_table(x->context->catalog, i);
-        if (strcmp(t->database, d->name) == 0 && table_is_base_table(t) &&
+    const struct table *t = NULL;
+    for (size_t at = 0; d != NULL && (t = catalog_next(x->context->catalog, TABLES_LISTED, d->name,
+                                                       &at)) != NULL;) {
+        if (table_traits(t)->holds_rows &&
             sql_may_see(x->context->settings, t->database, t->name)) {
             add_table_retention(x, t);
         }

@@ -11,6 +11,7 @@
 #include "sql/executor/scan/scans.h"
 #include "sql/states/state_views.h"
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/rollup/rollup.h"
 
 enum { CONDITIONS_MAX = 32 }; /* few enough that both scans can push down every time bound */
@@ -325,7 +326,7 @@ static struct sql_list views_of(const struct sql_program *p, const struct table 
          i++) {
         struct table *view = catalog_list_at(catalog, CATALOG_ROLLUPS, i);
         const struct rollup_definition *d = &view->declared.rollup;
-        if (d->source_id == t->id && d->parent_id == 0 && !table_is_unlisted(view)) {
+        if (d->source_id == t->id && d->parent_id == 0 && table_is_among(view, TABLES_LISTED)) {
             sql_list_add(p->arena, &views, view);
             matters |= rollup_has_states(d);
         }

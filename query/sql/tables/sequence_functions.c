@@ -202,9 +202,7 @@ static bool serial_sequence(struct sql_call *call)
            (s = sql_next_dependent(c->catalog, table_relation_id(t), column, &place)) != NULL) {
         if (table_is_sequence(s)) {
             struct buf name = {0};
-            bool is_local =
-                strcmp(s->database, c->settings->database) == 0 || table_is_temporary(s);
-            sql_quote_name(bytes_str(is_local ? sql_schema_of(s) : s->database), &name);
+            sql_quote_name(bytes_str(sql_is_local(c, s) ? sql_schema_of(s) : s->database), &name);
             buf_put_u8(&name, '.');
             sql_quote_name(bytes_str(s->name), &name);
             return sql_return_buf(call, &name);

@@ -8,13 +8,14 @@
 #include "sql/core/sql_hints.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/catalog/table_role.h"
 
 enum { CHOSEN_NAME_SIZE_MAX = 63 };
 
 static const char *const nouns[] = {"table",    "view",  "materialized view",
                                     "sequence", "index", "relation"};
 
-static enum sql_relation_kind kind_of(const struct table *t)
+enum sql_relation_kind sql_relation_kind_of(const struct table *t)
 {
     if (table_is_view(t)) {
         return table_is_rollup(t) ? SQL_RELATION_MATERIALIZED_VIEW : SQL_RELATION_VIEW;
@@ -24,7 +25,7 @@ static enum sql_relation_kind kind_of(const struct table *t)
 
 const char *sql_relation_noun(const struct table *t)
 {
-    return nouns[kind_of(t)];
+    return nouns[sql_relation_kind_of(t)];
 }
 
 const struct table *sql_owner_of(const struct catalog *catalog, const struct table *t)
@@ -63,7 +64,7 @@ static struct sql_named look_up(const struct catalog *catalog, const char *datab
 {
     struct table *t = NULL;
     if (catalog_find(catalog, bytes_str(database), bytes_str(name), &t, NULL) == ERR_OK) {
-        return (struct sql_named){kind_of(t), t, NULL};
+        return (struct sql_named){sql_relation_kind_of(t), t, NULL};
     }
     struct sql_named index = {.kind = SQL_RELATION_INDEX};
     index.index = references_find_index(catalog, database, name, &index.table);
@@ -127,7 +128,7 @@ struct sql_named sql_named_find(struct sql_execution *x, struct sql_table_name n
     if (found.table == NULL && is_listed && kind != SQL_RELATION_TABLE) {
         sql_fail_at(c, name.position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                     "\"%s\" is the key of a replacing table, which cannot be changed", name.name);
-    } else if (found.table == NULL || found.table->declared.is_filling ||
+    } else if (found.table == NULL || !table_is_among(found.table, TABLES_NAMED) ||
                (!is_listed && !sql_may_see(c->settings, database, authority))) {
         report_missing(x, name, kind, if_exists);
     } else if (sql_need_rights(c, c->target_rights, database, authority) &&

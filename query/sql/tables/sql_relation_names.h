@@ -33,6 +33,7 @@ struct sql_named sql_named_find(struct sql_execution *x, struct sql_table_name n
                                 enum sql_relation_kind kind, bool if_exists);
 /* Fails with 42809 unless 'named' is of the given kind. */
 bool sql_named_is(struct sql_context *c, struct sql_named named, enum sql_relation_kind kind);
+enum sql_relation_kind sql_relation_kind_of(const struct table *t);
 const char *sql_relation_noun(const struct table *t); /* such as "table" or "view" */
 /* The table that owns a sequence. NULL for any other relation. */
 const struct table *sql_owner_of(const struct catalog *catalog, const struct table *t);

@@ -16,6 +16,7 @@
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/policy_links.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
 struct export_tree {
@@ -93,11 +94,9 @@ static void bind_database(struct sql_arena *a, const char *name, struct sql_list
         strcmp(name, SQL_DEFAULT_DATABASE) != 0) {
         sql_fail(c, SQLSTATE_INVALID_CATALOG_NAME, "database \"%s\" does not exist", name);
     }
-    for (size_t i = 0; i < catalog_table_count(c->catalog) && !sql_failed(c); i++) {
-        struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, name) != 0 || table_is_unlisted(t)) {
-            continue;
-        }
+    struct table *t = NULL;
+    for (size_t at = 0;
+         !sql_failed(c) && (t = catalog_next(c->catalog, TABLES_DUMPED, name, &at)) != NULL;) {
         sql_list_add(a, tables, t);
         if (!as_whole && sql_owner_of(c->catalog, t) == NULL) {
             sql_need_rights(c, ACCESS_SELECT, name,

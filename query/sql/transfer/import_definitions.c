@@ -9,6 +9,7 @@
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/catalog/table_role.h"
 
 struct meta {
     struct importer *importer;
@@ -241,12 +242,13 @@ static void list_tables(struct meta *m, const char *database, bool creates)
         }
     }
     bool undefined = m->create_tables.count == 0 && !creates;
-    for (size_t i = 0; undefined && i < catalog_table_count(c->catalog); i++) {
-        const struct table *t = catalog_table(c->catalog, i);
-        if (strcmp(t->database, database) != 0 || !sql_may_see(c->settings, database, t->name)) {
+    const struct table *t = NULL;
+    for (size_t at = 0;
+         undefined && (t = catalog_next(c->catalog, TABLES_NAMED, database, &at)) != NULL;) {
+        if (!sql_may_see(c->settings, database, t->name)) {
             continue;
         }
-        if (table_is_base_table(t)) {
+        if (table_traits(t)->holds_rows) {
             add_table(m, database, t->name, (struct sql_list){0});
         } else if (table_is_rollup(t)) {
             add_buckets(m, database, t->name);

@@ -17,6 +17,7 @@
 #include "sql/transaction/transaction_state.h"
 #include "sql/vacuum/sql_erasure.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/query/table_statistics.h"
 #include "tsdb/vacuum/vacuum.h"
 #include "tsdb/view.h"
@@ -197,7 +198,7 @@ static void add_named_visit(struct sql_execution *x, const struct tsdb_view *vie
                             const struct table *named, struct sql_list *visits)
 {
     const struct table *committed = catalog_table_of_id(view->version->catalog, named->id);
-    if (committed != NULL && !committed->declared.is_filling) {
+    if (committed != NULL && table_is_among(committed, TABLES_NAMED)) {
         add_visit(x, view, committed, visits);
     }
 }
