@@ -72,14 +72,12 @@ bool sql_record_merge(struct sql_execution *x, struct bytes request, struct reco
     if (view == NULL) {
         return false;
     }
-    const struct table *now = catalog_table_of_id(sql_view_catalog(view), m->table->id);
+    const struct table *now = sql_transaction_find_bound(x->transaction, c, sql_view_catalog(view),
+                                                         m->table->id, m->table->version);
     struct write_batch w = {0};
     struct err e;
-    if (now == NULL || now->version != m->table->version) {
-        (void)sql_transaction_ask_rerun(x->transaction, c, "a table of the statement was altered");
-    } else if (write_batch_read(&w, c->catalog, request, &e) != ERR_OK) {
-        sql_fail_with(c, &e);
-    } else {
+    if (now != NULL &&
+        (write_batch_read(&w, c->catalog, request, &e) == ERR_OK || sql_fail_with(c, &e))) {
         struct row_lookup *lookup = row_lookup_open(view, now, true);
         merge_rows(c, lookup, &w, m);
         row_lookup_close(lookup);

@@ -122,10 +122,9 @@ static void check_rows(struct sql_transaction *t, struct sql_context *c, struct 
 static bool is_current(struct sql_transaction *t, struct sql_context *c, const struct table *table)
 {
     struct catalog *catalog = sql_transaction_catalog(t);
-    const struct table *now = catalog_table_of_id(catalog, table->id);
-    bool is = now != NULL && now->version == table->version;
+    bool is = sql_transaction_find_bound(t, c, catalog, table->id, table->version) != NULL;
     catalog_unref(catalog);
-    return is || sql_transaction_ask_rerun(t, c, "a table of the statement was altered");
+    return is;
 }
 
 static void check_results(struct sql_transaction *t, struct sql_context *c,

@@ -103,10 +103,9 @@ bool sql_batches_commit(struct sql_batches *b, uint64_t row_total)
     if (b->view == NULL) {
         return false;
     }
-    b->table = catalog_table_of_id(sql_view_catalog(b->view), b->planned->id);
-    return (b->table != NULL && b->table->version == b->planned->version) ||
-           sql_transaction_ask_rerun(x->transaction, x->context,
-                                     "the table of the statement was altered");
+    b->table = sql_transaction_find_bound(x->transaction, x->context, sql_view_catalog(b->view),
+                                          b->planned->id, b->planned->version);
+    return b->table != NULL;
 }
 
 /* Adds the number of committed rows to the error message. Also replaces the SQLSTATE of a conflict

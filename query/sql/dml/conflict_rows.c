@@ -470,10 +470,10 @@ static void open_present(struct sql_upsert *u)
     if (view == NULL) {
         return;
     }
-    const struct table *table = catalog_table_of_id(sql_view_catalog(view), u->table->id);
-    if (table == NULL || table->version != u->table->version) {
+    const struct table *table = sql_transaction_find_bound(t, x->context, sql_view_catalog(view),
+                                                           u->table->id, u->table->version);
+    if (table == NULL) {
         sql_transaction_release(t, view);
-        (void)sql_transaction_ask_rerun(t, x->context, "a table of the statement was altered");
         return;
     }
     u->present = view;

@@ -70,6 +70,11 @@ struct sql_execution *sql_transaction_execution(const struct sql_transaction *t)
 /* Fails with 40001 and the reason 'why'. If it can, the session retries the statement instead of
  * reporting the error. */
 bool sql_transaction_ask_rerun(struct sql_transaction *t, struct sql_context *c, const char *why);
+/* Finds a table that the statement is bound to in another catalog, such as that of a newer snapshot.
+ * If it was dropped, rewritten or altered, returns NULL after sql_transaction_ask_rerun(). */
+const struct table *sql_transaction_find_bound(struct sql_transaction *t, struct sql_context *c,
+                                               const struct catalog *catalog, uint64_t id,
+                                               uint32_t version);
 /* Registers a lock that the running statement must acquire before its changes take effect. */
 void sql_transaction_want_lock(struct sql_transaction *t, struct lock lock);
 /* Registers a table lock, like sql_transaction_want_lock(). When it is granted, the table's

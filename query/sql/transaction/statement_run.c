@@ -123,6 +123,18 @@ bool sql_transaction_ask_rerun(struct sql_transaction *t, struct sql_context *c,
     return false;
 }
 
+const struct table *sql_transaction_find_bound(struct sql_transaction *t, struct sql_context *c,
+                                               const struct catalog *catalog, uint64_t id,
+                                               uint32_t version)
+{
+    const struct table *found = catalog_table_of_id(catalog, id);
+    if (found == NULL || found->version != version) {
+        (void)sql_transaction_ask_rerun(t, c, "a table of the statement was altered");
+        return NULL;
+    }
+    return found;
+}
+
 /* --- the parts of a statement with WITH --- */
 
 void sql_transaction_begin_part(struct sql_transaction *t, bool has_several_changes)
@@ -329,9 +341,8 @@ static bool check_definitions(struct sql_transaction *t, struct sql_context *c,
     s->wanted.tables.count = 0;
     for (uint32_t i = 0; i < tables.count; i++) {
         const struct sql_table_version *relied = tables.items[i];
-        const struct table *now = catalog_table_of_id(catalog, relied->id);
-        if (now == NULL || now->version != relied->version) {
-            return sql_transaction_ask_rerun(t, c, "a table of the statement was altered");
+        if (sql_transaction_find_bound(t, c, catalog, relied->id, relied->version) == NULL) {
+            return false;
         }
     }
     return true;
