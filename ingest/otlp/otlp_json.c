@@ -7,10 +7,10 @@
 #include "base/secret.h"
 #include "base/text/digits.h"
 #include "base/text/json_reader.h"
+#include "base/zigzag.h"
 #include "ingest/otlp/otlp_metrics.h"
 #include "proto/number_text.h"
 #include "proto/wire.h"
-#include "tsdb/codec/packing.h"
 
 /* The types of fields: the messages, and then the scalars. */
 enum {
@@ -213,7 +213,7 @@ static bool read_word(struct bytes text, unsigned type, uint64_t *out)
     }
     if (type == ZIGZAG) {
         bool is_fine = read_integer(text, true, out);
-        *out = packing_zigzag(*out);
+        *out = zigzag_encode(*out);
         return is_fine && *out <= UINT32_MAX;
     }
     return (type == TEMPORALITY && read_name(text, temporalities, out)) ||

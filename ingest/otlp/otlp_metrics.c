@@ -5,12 +5,12 @@
 
 #include <math.h>
 
+#include "base/zigzag.h"
 #include "ingest/otlp/otlp_labels.h"
 #include "ingest/otlp/otlp_names.h"
 #include "ingest/otlp/otlp_sharing.h"
 #include "ingest/otlp/otlp_value.h"
 #include "proto/ingest/wire_list.h"
-#include "tsdb/codec/packing.h"
 #include "tsdb/metrics/metric_tables.h"
 #include "tsdb/metrics/remote_histogram.h"
 
@@ -76,7 +76,7 @@ static uint64_t get_uint(struct fields *m, uint32_t number)
 
 static int32_t get_signed(struct fields *m, uint32_t number)
 {
-    return (int32_t)packing_unzigzag((uint32_t)get_uint(m, number));
+    return (int32_t)zigzag_decode((uint32_t)get_uint(m, number));
 }
 
 static uint64_t get_word(struct fields *m, uint32_t number)

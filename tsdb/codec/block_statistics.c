@@ -4,8 +4,8 @@
 #include "tsdb/codec/block_statistics.h"
 
 #include "base/check.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/decimal.h"
-#include "tsdb/codec/packing.h"
 
 enum { FORM_WORDS = 255 };
 
@@ -101,7 +101,7 @@ static void multiply(uint64_t word, uint64_t n, uint64_t *low, uint64_t *high)
 
 static void put_distances(struct buf *out, const struct block_statistics *s)
 {
-    buf_put_varint(out, packing_zigzag(s->least));
+    buf_put_varint(out, zigzag_encode(s->least));
     buf_put_varint(out, s->greatest - s->least);
     buf_put_varint(out, s->first - s->least);
     buf_put_varint(out, s->last - s->least);
@@ -109,7 +109,7 @@ static void put_distances(struct buf *out, const struct block_statistics *s)
 
 static void get_distances(struct cursor *c, struct block_statistics *s)
 {
-    s->least = packing_unzigzag(cursor_varint(c));
+    s->least = zigzag_decode(cursor_varint(c));
     s->greatest = s->least + cursor_varint(c);
     s->first = s->least + cursor_varint(c);
     s->last = s->least + cursor_varint(c);
@@ -174,9 +174,9 @@ static void put_reals(struct buf *out, enum decimal_kind kind, const struct bloc
     }
     buf_put_u8(out, (uint8_t)exponent);
     put_distances(out, &m);
-    buf_put_varint(out, packing_zigzag(m.sum_low));
+    buf_put_varint(out, zigzag_encode(m.sum_low));
     uint64_t about = decimal_word(DECIMAL_DOUBLE, (int64_t)m.sum_low, exponent);
-    buf_put_varint(out, packing_zigzag(s->sum_low - about));
+    buf_put_varint(out, zigzag_encode(s->sum_low - about));
 }
 
 static void get_reals(struct cursor *c, enum decimal_kind kind, struct block_statistics *s)
@@ -199,8 +199,8 @@ static void get_reals(struct cursor *c, enum decimal_kind kind, struct block_sta
     s->greatest = decimal_word(kind, (int64_t)s->greatest, exponent);
     s->first = decimal_word(kind, (int64_t)s->first, exponent);
     s->last = decimal_word(kind, (int64_t)s->last, exponent);
-    uint64_t sum = packing_unzigzag(cursor_varint(c));
-    uint64_t fix = packing_unzigzag(cursor_varint(c));
+    uint64_t sum = zigzag_decode(cursor_varint(c));
+    uint64_t fix = zigzag_decode(cursor_varint(c));
     s->sum_low = decimal_word(DECIMAL_DOUBLE, (int64_t)sum, exponent) + fix;
 }
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
-#include "tsdb/codec/packing.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/prefix_code.h"
 
 enum {
@@ -158,7 +158,7 @@ static void put_entries(struct bit_writer *w, struct alphabet *a)
         bits_put(w, follows ? 0 : symbol << 1 | 1, follows ? 1 : 1 + SYMBOL_BITS);
         bits_put(w, lengths[i], LENGTH_BITS);
         if (symbol >= FIRST_LITERAL) {
-            bits_put_number(w, packing_zigzag(a->literals[symbol - FIRST_LITERAL]));
+            bits_put_number(w, zigzag_encode(a->literals[symbol - FIRST_LITERAL]));
         }
         a->codes[symbol] = codes[i];
         a->lengths[symbol] = lengths[i];
@@ -173,7 +173,7 @@ void coded_numbers_put(struct bit_writer *w, const uint64_t *words, size_t n, ui
     struct tokens t;
     choose_symbols(&a, words, n, centre);
     list_tokens(&t, &a, words, n, centre);
-    bits_put_number(w, packing_zigzag(centre));
+    bits_put_number(w, zigzag_encode(centre));
     put_entries(w, &a);
     for (size_t i = 0; i < t.count; i++) {
         unsigned symbol = t.symbols[i];
@@ -205,7 +205,7 @@ static uint64_t get_base(struct bit_reader *r, unsigned symbol, uint64_t centre)
 {
     uint64_t power = bits_mask(extra_bits_of(symbol)) + 1;
     if (symbol >= FIRST_LITERAL) {
-        return centre + packing_unzigzag(bits_get_number(r));
+        return centre + zigzag_decode(bits_get_number(r));
     }
     if (symbol >= FIRST_ABOVE) {
         return centre + (symbol >= FIRST_BELOW ? 1 - 2 * power : power);
@@ -248,7 +248,7 @@ static bool get_entries(struct bit_reader *r, struct decoder *d)
 bool coded_numbers_get(struct bit_reader *r, uint64_t *words, size_t n)
 {
     struct decoder d;
-    d.centre = packing_unzigzag(bits_get_number(r));
+    d.centre = zigzag_decode(bits_get_number(r));
     if (!get_entries(r, &d)) {
         return false;
     }

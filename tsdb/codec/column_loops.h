@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/zigzag.h"
 #include "tsdb/codec/decimal.h"
 
 /* The words w with low <= (int64_t)(w ^ order) <= high. */
@@ -73,7 +74,7 @@ struct column_loops {
     void (*unpack)(const uint8_t *data, uint64_t *words, size_t n, unsigned width, uint64_t base);
     /* Replaces each word by the sum of 'first' and the words up to it. */
     void (*add_up)(uint64_t first, uint64_t *words, size_t n);
-    /* Replaces each word by its packing_unzigzag(). */
+    /* Replaces each word by its zigzag_decode(). */
     void (*unzigzag)(uint64_t *words, size_t n);
     /* Decodes n differences and stores their running sums. Returns false if the codes do not
      * contain exactly s->large_count large steps. */

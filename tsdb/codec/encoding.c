@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/decimal.h"
 #include "tsdb/codec/packing.h"
@@ -33,12 +34,12 @@ static void put_plain(struct buf *out, const uint64_t *words, size_t n)
 
 static void put_zigzag(struct buf *out, uint64_t word)
 {
-    buf_put_varint(out, packing_zigzag(word));
+    buf_put_varint(out, zigzag_encode(word));
 }
 
 static uint64_t get_zigzag(struct cursor *c)
 {
-    return packing_unzigzag(cursor_varint(c));
+    return zigzag_decode(cursor_varint(c));
 }
 
 static bool all_equal(const uint64_t *words, size_t n)
@@ -68,7 +69,7 @@ static void add_up(uint64_t first, uint64_t *words, size_t n)
 static size_t zigzag_size(uint64_t word)
 {
     size_t size = 1;
-    for (uint64_t v = packing_zigzag(word); v >= 0x80; v >>= 7) {
+    for (uint64_t v = zigzag_encode(word); v >= 0x80; v >>= 7) {
         size++;
     }
     return size;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/bit_stream.h"
 #include "tsdb/codec/column_loops.h"
 
@@ -55,7 +56,7 @@ static unsigned varint_size(uint64_t v)
 static void take_best(struct packing *best, uint64_t base, bool centred, size_t n,
                       const uint32_t *count)
 {
-    size_t head = varint_size(packing_zigzag(base)) + 2;
+    size_t head = varint_size(zigzag_encode(base)) + 2;
     unsigned widest = WIDTH_MAX;
     while (widest > 0 && count[widest] == 0) {
         widest--;
@@ -119,12 +120,12 @@ static inline void count_widths(uint32_t *count, const uint64_t *words, size_t n
 #pragma GCC unroll 4
         for (size_t j = 0; j < 4; j++) {
             uint64_t distance = words[i + j] - base;
-            counts[j][bits_width(centred ? packing_zigzag(distance) : distance)]++;
+            counts[j][bits_width(centred ? zigzag_encode(distance) : distance)]++;
         }
     }
     for (; i < n; i++) {
         uint64_t distance = words[i] - base;
-        counts[0][bits_width(centred ? packing_zigzag(distance) : distance)]++;
+        counts[0][bits_width(centred ? zigzag_encode(distance) : distance)]++;
     }
     for (size_t k = 0; k < WIDTHS; k++) {
         count[k] = counts[0][k] + counts[1][k] + counts[2][k] + counts[3][k];
@@ -193,7 +194,7 @@ void packing_put(struct buf *out, const struct packing *p, const uint64_t *words
         distances[i] = words[i] - p->base;
         exceptions += high_of(distances[i], p->width) != 0 ? 1 : 0;
     }
-    buf_put_varint(out, packing_zigzag(p->base));
+    buf_put_varint(out, zigzag_encode(p->base));
     buf_put_u8(out, (uint8_t)p->width);
     buf_put_varint(out, exceptions);
     size_t before = 0;
@@ -201,7 +202,7 @@ void packing_put(struct buf *out, const struct packing *p, const uint64_t *words
         uint64_t high = high_of(distances[i], p->width);
         if (high != 0) {
             buf_put_varint(out, i - before);
-            buf_put_varint(out, packing_zigzag(high));
+            buf_put_varint(out, zigzag_encode(high));
             before = i;
         }
     }
@@ -225,7 +226,7 @@ static bool patch(struct cursor *c, uint64_t count, unsigned width, uint64_t *wo
     uint64_t at = 0;
     for (uint64_t i = 0; i < count; i++) {
         uint64_t gap = get_small(c);
-        uint64_t high = packing_unzigzag(get_small(c));
+        uint64_t high = zigzag_decode(get_small(c));
         if (c->bad || gap >= n - at || (gap == 0 && i > 0) || high == 0 || width == WIDTH_MAX) {
             return false;
         }
@@ -239,7 +240,7 @@ bool packing_get(struct bytes data, uint64_t *words, size_t n)
 {
     CHECK(n > 0);
     struct cursor c = cursor_of(data);
-    uint64_t base = packing_unzigzag(cursor_varint(&c));
+    uint64_t base = zigzag_decode(cursor_varint(&c));
     unsigned width = cursor_u8(&c);
     uint64_t exceptions = get_small(&c);
     if (c.bad || width > WIDTH_MAX || exceptions > n) {

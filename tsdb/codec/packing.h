@@ -32,17 +32,6 @@ void packing_put(struct buf *out, const struct packing *p, const uint64_t *words
 /* Unpacks n words. Returns false if the data is malformed or has bytes left over. */
 bool packing_get(struct bytes data, uint64_t *words, size_t n);
 
-/* Zigzag encoding: maps signed numbers of small magnitude to small unsigned numbers. */
-static inline uint64_t packing_zigzag(uint64_t word)
-{
-    return word << 1 ^ (0 - (word >> 63));
-}
-
-static inline uint64_t packing_unzigzag(uint64_t v)
-{
-    return v >> 1 ^ (0 - (v & 1));
-}
-
 /* Plain bit packing of n values of 'width' bits. 'data' holds packing_bits_size() bytes. */
 size_t packing_bits_size(size_t n, unsigned width);
 void packing_put_bits(uint8_t *data, const uint64_t *values, size_t n, unsigned width);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/limits.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/packing.h"
 
@@ -41,7 +42,7 @@ static size_t split(const uint64_t *deltas, size_t count, uint64_t usual, uint8_
     for (size_t i = 0; i < count; i++) {
         uint64_t code = code_of(deltas[i], usual);
         codes[i / 4] |= (uint8_t)(code << (i % 4 * CODE_WIDTH));
-        large[large_count] = packing_zigzag(deltas[i] - usual);
+        large[large_count] = zigzag_encode(deltas[i] - usual);
         large_count += (code + 1) / 4;
     }
     return large_count;
@@ -66,8 +67,8 @@ bool small_steps_put(struct buf *out, uint64_t first, const uint64_t *deltas, si
         return false;
     }
     size_t at = out->size;
-    buf_put_varint(out, packing_zigzag(first));
-    buf_put_varint(out, packing_zigzag(usual));
+    buf_put_varint(out, zigzag_encode(first));
+    buf_put_varint(out, zigzag_encode(usual));
     buf_put_varint(out, large_count);
     buf_put(out, codes, packing_bits_size(count, CODE_WIDTH));
     if (large_count > 0) {
@@ -88,8 +89,8 @@ bool small_steps_get(struct bytes data, uint64_t *words, size_t n)
     uint64_t sums[N_MAX / LARGE_SHARE + STEP_SUMS_EXTRA];
     struct cursor c = cursor_of(data);
     struct step_codes s = {.large_sums = sums};
-    s.first = packing_unzigzag(cursor_varint(&c));
-    s.usual = packing_unzigzag(cursor_varint(&c));
+    s.first = zigzag_decode(cursor_varint(&c));
+    s.usual = zigzag_decode(cursor_varint(&c));
     uint64_t large_count = cursor_varint(&c);
     s.codes = cursor_take(&c, packing_bits_size(n - 1, CODE_WIDTH)).data;
     if (c.bad || large_count > (n - 1) / LARGE_SHARE) {

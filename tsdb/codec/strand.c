@@ -6,6 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/zigzag.h"
 #include "tsdb/codec/coded_numbers.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/packing.h"
@@ -29,7 +30,7 @@ enum {
 
 static unsigned estimate_bits(uint64_t distance)
 {
-    return bits_width(packing_zigzag(distance)) + (distance != 0 ? UNUSUAL_BITS : 0U);
+    return bits_width(zigzag_encode(distance)) + (distance != 0 ? UNUSUAL_BITS : 0U);
 }
 
 static bool all_equal(const uint64_t *words, size_t n)
@@ -141,7 +142,7 @@ static bool put_codes(struct bit_writer *w, struct residuals *r, size_t bits_max
     const struct form f = plan_codes(r);
     bits_put(w, f.order, ORDER_BITS);
     if (f.order == ORDER_LINE) {
-        bits_put_number(w, packing_zigzag(r->slope));
+        bits_put_number(w, zigzag_encode(r->slope));
     }
     bits_put(w, 1, 1);
     coded_numbers_put(w, r->of_order[f.order], r->count, f.base);
@@ -157,7 +158,7 @@ static void put_slots(struct bit_writer *w, const struct residuals *r, const str
 {
     bits_put(w, f->order, ORDER_BITS);
     bits_put(w, 0, 1);
-    bits_put_number(w, packing_zigzag(f->base));
+    bits_put_number(w, zigzag_encode(f->base));
     bits_put(w, f->bits, WIDTH_BITS);
     bits_flush(w);
     for (size_t i = 0; i < r->count && f->bits > 0; i++) {
@@ -167,7 +168,7 @@ static void put_slots(struct bit_writer *w, const struct residuals *r, const str
 
 static void put_constant(struct bit_writer *w, uint64_t word)
 {
-    bits_put_number(w, packing_zigzag(word));
+    bits_put_number(w, zigzag_encode(word));
     bits_put_number(w, 0);
 }
 
@@ -178,7 +179,7 @@ static void put_wholes(struct bit_writer *w, const uint64_t *words, size_t n)
         return;
     }
     int64_t factor = find_factor(words, n);
-    bits_put_number(w, packing_zigzag(words[0]));
+    bits_put_number(w, zigzag_encode(words[0]));
     bits_put_number(w, (uint64_t)factor);
     struct residuals r;
     list_residuals(&r, words, n, factor);
@@ -194,7 +195,7 @@ static void put_wholes(struct bit_writer *w, const uint64_t *words, size_t n)
 
 static bool get_slots(struct bit_reader *r, uint64_t *words, size_t n)
 {
-    uint64_t least = packing_unzigzag(bits_get_number(r));
+    uint64_t least = zigzag_decode(bits_get_number(r));
     unsigned width = (unsigned)bits_get(r, WIDTH_BITS);
     size_t first = (r->at + 7) / 8;
     r->at = first * 8 + n * width;
@@ -209,14 +210,14 @@ static bool get_slots(struct bit_reader *r, uint64_t *words, size_t n)
  * input is malformed. */
 static size_t get_distinct(struct bit_reader *r, uint64_t *words, size_t n)
 {
-    uint64_t first = packing_unzigzag(bits_get_number(r));
+    uint64_t first = zigzag_decode(bits_get_number(r));
     uint64_t factor = bits_get_number(r);
     words[0] = first;
     if (factor == 0) {
         return 1;
     }
     uint64_t order = bits_get(r, ORDER_BITS);
-    uint64_t slope = order == ORDER_LINE ? packing_unzigzag(bits_get_number(r)) : 0;
+    uint64_t slope = order == ORDER_LINE ? zigzag_decode(bits_get_number(r)) : 0;
     bool is_coded = bits_get(r, 1) != 0;
     if (!(is_coded ? coded_numbers_get : get_slots)(r, words + 1, n - 1)) {
         return 0;

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "tsdb/codec/packing.h"
+#include "base/zigzag.h"
 #include "tsdb/metrics/metric_tables.h"
 
 enum {
@@ -146,7 +146,7 @@ static bool side_is_whole(const struct metric_buckets *b)
 
 static void put_signed(struct buf *out, int64_t v)
 {
-    buf_put_varint(out, packing_zigzag((uint64_t)v));
+    buf_put_varint(out, zigzag_encode((uint64_t)v));
 }
 
 /* State for delta-coding the counts of one histogram, in their stored order. */
@@ -227,7 +227,7 @@ void metric_histogram_encode(const struct metric_histogram *h, struct buf *out)
  * max]. */
 static int64_t take_sum(struct cursor *c, int64_t base, int64_t min, int64_t max)
 {
-    int64_t step = (int64_t)packing_unzigzag(cursor_varint(c));
+    int64_t step = (int64_t)zigzag_decode(cursor_varint(c));
     if (step < min - base || step > max - base) {
         c->bad = true;
         return 0;

@@ -2,8 +2,8 @@
 /* Decodes and encodes the Histogram message of the Prometheus remote protocols. */
 #include "tsdb/metrics/remote_histogram.h"
 
+#include "base/zigzag.h"
 #include "proto/ingest/wire_list.h"
-#include "tsdb/codec/packing.h"
 #include "tsdb/metrics/metric_tables.h"
 
 enum {
@@ -39,7 +39,7 @@ static void read_numbers(struct cursor *c, struct metric_histogram *h, int64_t *
         } else if (f.number == SUM) {
             h->sum = metric_value_of(wire_fixed64(c, &f));
         } else if (f.number == SCHEMA) {
-            h->schema = (int32_t)packing_unzigzag(wire_uint32(c, &f));
+            h->schema = (int32_t)zigzag_decode(wire_uint32(c, &f));
         } else if (f.number == ZERO_THRESHOLD) {
             h->zero_threshold = metric_value_of(wire_fixed64(c, &f));
         } else if (f.number == ZERO_COUNT_INT) {
@@ -61,7 +61,7 @@ static bool next_count(struct wire_list *counts, bool is_float, uint64_t *sum, d
     if (!wire_list_next(counts, &word)) {
         return false;
     }
-    *sum += (uint64_t)packing_unzigzag(word);
+    *sum += (uint64_t)zigzag_decode(word);
     *count = is_float ? metric_value_of(word) : (double)(int64_t)*sum;
     return true;
 }
@@ -73,7 +73,7 @@ static bool read_span(struct bytes message, int64_t *index, uint32_t *length)
     int64_t offset = 0;
     while (wire_next(&c, &f)) {
         if (f.number == SPAN_OFFSET) {
-            offset = (int64_t)packing_unzigzag(wire_uint32(&c, &f));
+            offset = (int64_t)zigzag_decode(wire_uint32(&c, &f));
         } else if (f.number == SPAN_LENGTH) {
             *length = wire_uint32(&c, &f);
         }
@@ -167,7 +167,7 @@ static void put_side(struct buf *out, uint32_t spans, bool is_float, const struc
             end++;
         }
         size_t mark = wire_begin(out, spans);
-        wire_put_uint(out, SPAN_OFFSET, packing_zigzag((uint64_t)(b->items[i].index - index)));
+        wire_put_uint(out, SPAN_OFFSET, zigzag_encode((uint64_t)(b->items[i].index - index)));
         wire_put_uint(out, SPAN_LENGTH, end - i);
         wire_end(out, mark);
         index = (int64_t)b->items[end - 1].index + 1;
@@ -181,7 +181,7 @@ static void put_side(struct buf *out, uint32_t spans, bool is_float, const struc
         if (is_float) {
             buf_put_u64(out, metric_value_bits(b->items[i].count));
         } else {
-            buf_put_varint(out, packing_zigzag(whole_of(b->items[i].count) - before));
+            buf_put_varint(out, zigzag_encode(whole_of(b->items[i].count) - before));
         }
     }
     wire_end(out, mark);
@@ -191,7 +191,7 @@ void remote_histogram_put(struct buf *out, const struct metric_histogram *h, int
 {
     put_count(out, COUNT_INT, h->is_float, h->count);
     wire_put_fixed64(out, SUM, metric_value_bits(h->sum));
-    wire_put_uint(out, SCHEMA, packing_zigzag((uint64_t)(int64_t)h->schema));
+    wire_put_uint(out, SCHEMA, zigzag_encode((uint64_t)(int64_t)h->schema));
     wire_put_fixed64(out, ZERO_THRESHOLD, metric_value_bits(h->zero_threshold));
     put_count(out, ZERO_COUNT_INT, h->is_float, h->zero_count);
     put_side(out, NEGATIVE_SPANS, h->is_float, &h->negative);

@@ -7,9 +7,9 @@
  * layout or a reset begins a new chunk. */
 #include "promql/values/promql_chunks.h"
 
+#include "base/zigzag.h"
 #include "promql/values/remote_read.h"
 #include "proto/wire.h"
-#include "tsdb/codec/packing.h"
 
 enum { CHUNK_SAMPLES_MAX = 120, CHUNK_COUNTS_MAX = 32 * 1024 };
 enum { GAUGE_FLAGS = 0xc0, THRESHOLD_FOLLOWS = 0xff };
@@ -78,7 +78,7 @@ static inline void put_integer(struct bits *b, const uint8_t *widths, uint64_t v
 /* A width has one more positive value than negative ones: 3 bits hold -3 to 4. */
 static inline void put_signed(struct bits *b, const uint8_t *widths, int64_t value)
 {
-    put_integer(b, widths, (uint64_t)value, packing_zigzag(-(uint64_t)value));
+    put_integer(b, widths, (uint64_t)value, zigzag_encode(-(uint64_t)value));
 }
 
 static void put_unsigned(struct bits *b, uint64_t value)
@@ -136,7 +136,7 @@ static void put_floats(struct bits *b, const struct promql_series *s)
         if (i > 1) {
             put_signed(b, float_time_widths, code);
         } else {
-            put_varint(b, i == 0 ? packing_zigzag((uint64_t)code) : (uint64_t)code);
+            put_varint(b, i == 0 ? zigzag_encode((uint64_t)code) : (uint64_t)code);
         }
         put_float(b, &values, s->values[i]);
     }
