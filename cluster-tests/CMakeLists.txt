@@ -164,6 +164,7 @@ cluster_python_test(sql_server sql/sql_server.py BUSY SKIP_CODE CLASSES Cluster 
 cluster_python_test(paged_keys sql/paged_keys.py)
 cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
+cluster_python_test(table_roles sql/table_roles.py SKIP_CODE)
 foreach(client psql tools psycopg asyncpg sqlalchemy jdbc dashboards manual
         describe timescale exporter rails tool_statements analysts)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
