@@ -15,7 +15,7 @@ import sys
 import tempfile
 import unittest
 
-from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs
+from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
 try:
     import psycopg
@@ -98,6 +98,21 @@ class Roles(unittest.TestCase):
     def test_grpc_lists(self):
         lines = shown(self.nodes.run("table", "list").stdout).splitlines()[1:]
         self.assertEqual([line.split(",")[1] for line in lines], DEFINED)
+
+    def test_influxql_lists(self):
+        answer = web.get(self.nodes.https[0], "/query", query={"db": "d", "q": "SHOW MEASUREMENTS"})
+        self.assertEqual(shown(answer.json())["results"][0]["series"][0]["values"],
+                         [[name] for name in DEFINED])
+
+    def test_a_new_retention_names_no_unfinished_table(self):
+        self.nodes.psql(f"CREATE DATABASE e;\n\\c e\n{TABLE}{FREEZE}")
+        self.addCleanup(self.nodes.psql, "DROP DATABASE e CASCADE")
+        self.begin_rewrite("e")
+        other = self.enterContext(psycopg.connect(self.nodes.dsn(0, "e"), autocommit=True))
+        notices = []
+        other.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+        other.execute("ALTER DATABASE e SET RETENTIONS 30d")
+        self.assertEqual(re.findall(r'table "(.*?)"', shown(" ".join(notices))), ["plain"])
 
     def test_quotas_count(self):
         rows = shown(self.sql.execute("SHOW QUOTAS").fetchall())

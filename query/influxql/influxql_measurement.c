@@ -14,6 +14,7 @@
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/policy_links.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/catalog/time_unit.h"
 
 /* --- lists --- */
@@ -270,7 +271,7 @@ static void add_measurements(struct influxql_run *run, const struct influxql_sou
     sql_charge(1 + range.end - range.first);
     for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c->catalog, i);
-        if ((table_is_base_table(t) || table_is_view(t)) && !table_is_history(t) &&
+        if (table_is_among(t, TABLES_LISTED) && !table_is_sequence(t) &&
             (source->pattern == NULL || influxql_matches(regex, t->name)) &&
             (sql_rights_on(c->settings, database, t->name) & rights) != 0) {
             sql_list_add(run->arena, out, describe(run->arena, t));

@@ -18,6 +18,7 @@
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/schema_rules.h"
+#include "tsdb/catalog/table_role.h"
 
 enum locale_option { LOCALE, LOCALE_COLLATE, LOCALE_PROVIDER, ICU_LOCALE, LOCALE_OPTION_COUNT = 8 };
 
@@ -449,10 +450,10 @@ static void name_unlimited_tables(struct sql_execution *x, const struct database
     enum { NAMED_MAX = 20 };
     const struct catalog *c = x->context->catalog;
     size_t count = 0;
-    for (size_t i = 0; d->retention_ms > 0 && i < catalog_table_count(c); i++) {
-        const struct table *t = catalog_table(c, i);
-        if (strcmp(t->database, d->name) != 0 || t->internal || t->retention_ms > 0 ||
-            !table_traits(t)->is_stored_by_time) {
+    const struct table *t = NULL;
+    for (size_t at = 0;
+         d->retention_ms > 0 && (t = catalog_next(c, TABLES_LISTED, d->name, &at)) != NULL;) {
+        if (t->retention_ms > 0 || !table_traits(t)->is_stored_by_time) {
             continue;
         }
         if (++count <= NAMED_MAX) {
