@@ -58,7 +58,7 @@ static int64_t find_complete(struct restorer *r, const struct tsdb_view *v,
         (void)(stored.failure.code == ERR_OK || sql_fail_with(c, &stored.failure));
         (void)(computed.failure.code == ERR_OK || sql_fail_with(c, &computed.failure));
         restore_report_progress(r, view->name, "series verified", done,
-                                view_series_count(v, source));
+                                series_set_total(source->series));
     }
     bucket_walk_deinit(&stored);
     bucket_walk_deinit(&computed);
