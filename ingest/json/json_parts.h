@@ -3,11 +3,11 @@
 #ifndef TIDEMARK_SQL_RECORDS_JSON_PARTS_H
 #define TIDEMARK_SQL_RECORDS_JSON_PARTS_H
 
+#include "base/index_map.h"
 #include "csv/time_text.h"
 #include "ingest/json/json_records.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 
 static inline bool json_kind_is_string(enum json_kind kind)
 {

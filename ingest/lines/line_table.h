@@ -9,12 +9,12 @@
 #ifndef TIDEMARK_TSDB_LINES_LINE_TABLE_H
 #define TIDEMARK_TSDB_LINES_LINE_TABLE_H
 
+#include "base/index_map.h"
 #include "ingest/lines/line_limits.h"
 #include "ingest/lines/row_draft.h"
 #include "proto/influx/line_protocol.h"
 #include "proto/ingest/point_name.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/core/index_map.h"
 
 /* A field name that a line has used. */
 struct line_column {

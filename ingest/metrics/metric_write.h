@@ -9,10 +9,10 @@
 #ifndef TIDEMARK_TSDB_METRICS_METRIC_WRITE_H
 #define TIDEMARK_TSDB_METRICS_METRIC_WRITE_H
 
+#include "base/index_map.h"
 #include "base/limits.h"
 #include "tsdb/account/write_reason.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/metrics/metric_histogram.h"
 #include "tsdb/metrics/metric_labels.h"
 #include "tsdb/metrics/metric_options.h"

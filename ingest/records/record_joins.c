@@ -8,10 +8,10 @@
  * defaults, and a value has many spellings. A volatile default gives each point a key of its
  * own. */
 #include "base/hash.h"
+#include "base/index_map.h"
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_rules.h"
 #include "tsdb/catalog/declared_default.h"
-#include "tsdb/core/index_map.h"
 
 struct key_default {
     bool is_known;

@@ -2,11 +2,11 @@
 /* The statement that inserts records. It has no text, and counts as an INSERT for rights and reruns.
  * One statement writes to all tables of its records. */
 #include "base/hash.h"
+#include "base/index_map.h"
 #include "ingest/lines/line_table.h"
 #include "ingest/records/record_parts.h"
 #include "sql/access/sql_rights.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/core/index_map.h"
 
 enum { ROWS_BETWEEN_INTERRUPTIONS = 256 };
 

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/prefetch.h"
 #include "proto/clock_change.h"
 #include "proto/cluster_version.h"
@@ -19,7 +20,6 @@
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/tag_change.h"
 #include "tsdb/changes/change_log.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"

@@ -7,10 +7,10 @@
 #include <stdatomic.h>
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/limits.h"
 #include "base/mem.h"
 #include "tsdb/catalog/ended_set.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/core/stable_array.h"
 
 #include "base/prefetch.h"

@@ -14,7 +14,7 @@
 #define TIDEMARK_TSDB_CATALOG_TAG_INDEX_H
 
 #include "base/bytes.h"
-#include "tsdb/core/index_map.h"
+#include "base/index_map.h"
 
 struct tag_column;
 

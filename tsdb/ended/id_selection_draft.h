@@ -4,9 +4,9 @@
 #ifndef TIDEMARK_TSDB_ENDED_ID_SELECTION_DRAFT_H
 #define TIDEMARK_TSDB_ENDED_ID_SELECTION_DRAFT_H
 
+#include "base/index_map.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 
 struct id_selection_draft {
     uint64_t digest;

@@ -12,8 +12,8 @@
 #ifndef TIDEMARK_TSDB_METRICS_ENDED_LABELS_H
 #define TIDEMARK_TSDB_METRICS_ENDED_LABELS_H
 
+#include "base/index_map.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/metrics/metric_labels.h"
 #include "tsdb/store/part_cache.h"

@@ -14,8 +14,8 @@
 #ifndef TIDEMARK_TSDB_METRICS_LABEL_INDEX_H
 #define TIDEMARK_TSDB_METRICS_LABEL_INDEX_H
 
+#include "base/index_map.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/query/query.h"
 
 struct label_value {

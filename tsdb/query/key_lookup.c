@@ -3,8 +3,8 @@
 #include "tsdb/query/key_lookup.h"
 
 #include "base/hash.h"
+#include "base/index_map.h"
 #include "base/mem.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/query/key_search.h"
 #include "tsdb/query/key_walk.h"
 #include "tsdb/view.h"

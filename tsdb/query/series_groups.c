@@ -4,8 +4,8 @@
 #include "tsdb/query/series_groups.h"
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/mem.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/query/series_search.h"
 
 /* A group while its series are being found. */

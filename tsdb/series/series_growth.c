@@ -3,9 +3,9 @@
  * limits. */
 #include "tsdb/series/series_growth.h"
 
+#include "base/index_map.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/effect/effect_reader.h"
 #include "tsdb/store/write_batch.h"
 

@@ -4,9 +4,9 @@
 #include "tsdb/state/version.h"
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "tsdb/access/access_state.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/leases.h"
 #include "tsdb/store/ended_file.h"

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/core/id_array.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/row_journal.h"
 
 enum {

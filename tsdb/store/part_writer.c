@@ -8,10 +8,10 @@
 
 #include "base/check.h"
 #include "base/crc32c.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "io/content_hash.h"
 #include "tsdb/codec/bundle.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/block_queue.h"
 
 /* When all tables together have buffered this many values, all their shared blocks are written. */

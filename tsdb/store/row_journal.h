@@ -11,8 +11,8 @@
 #ifndef TIDEMARK_TSDB_STORE_ROW_JOURNAL_H
 #define TIDEMARK_TSDB_STORE_ROW_JOURNAL_H
 
+#include "base/index_map.h"
 #include "tsdb/core/arena.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/memtable.h"
 
 struct key_holder;

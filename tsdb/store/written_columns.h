@@ -4,7 +4,7 @@
 #ifndef TIDEMARK_TSDB_STORE_WRITTEN_COLUMNS_H
 #define TIDEMARK_TSDB_STORE_WRITTEN_COLUMNS_H
 
-#include "tsdb/core/index_map.h"
+#include "base/index_map.h"
 #include "tsdb/store/memtable.h"
 
 struct written_columns {

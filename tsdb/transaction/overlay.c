@@ -4,10 +4,10 @@
 #include "tsdb/transaction/overlay.h"
 
 #include "base/check.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "proto/rollup_change.h"
 #include "tsdb/catalog/catalog_lists.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"

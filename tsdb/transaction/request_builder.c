@@ -2,9 +2,9 @@
 /* Converts stored or parsed rows back into a write request, which lists each series once. */
 #include "tsdb/transaction/request_builder.h"
 
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "proto/write_builder.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/memtable.h"
 
 struct keyed_series {

@@ -4,8 +4,8 @@
 #ifndef TIDEMARK_TSDB_TRANSACTION_TRANSACTION_SURVEY_H
 #define TIDEMARK_TSDB_TRANSACTION_TRANSACTION_SURVEY_H
 
+#include "base/index_map.h"
 #include "tsdb/codec/rows.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/reservations.h"
 #include "tsdb/transaction/recall_step.h"
 #include "tsdb/transaction/series_step.h"

@@ -7,6 +7,7 @@
  * in statement order. New rows go to a second writer and updated rows to a row editor, with all
  * their columns. */
 #include "base/hash.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
 #include "sql/constraints/index_condition.h"
@@ -14,7 +15,6 @@
 #include "sql/dml/row_editor.h"
 #include "sql/executor/scan/scans.h"
 #include "sql/transaction/transaction_state.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/query/key_lookup.h"
 #include "tsdb/query/row_lookup.h"
 

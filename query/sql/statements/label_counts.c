@@ -4,11 +4,11 @@
 
 #include <stdlib.h>
 
+#include "base/index_map.h"
 #include "sql/access/sql_rights.h"
 #include "sql/core/sql_guard.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/resident_series.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/metrics/metric_labels.h"
 #include "tsdb/metrics/metric_tables.h"
 

@@ -11,13 +11,13 @@
 #ifndef TIDEMARK_SQL_CHANGES_TRANSACTION_STATE_H
 #define TIDEMARK_SQL_CHANGES_TRANSACTION_STATE_H
 
+#include "base/index_map.h"
 #include "proto/table_steps.h"
 #include "sql/locks/sql_locks.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/temporary/temporary_tables.h"
 #include "sql/transaction/transaction_parts.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/store/write_batch.h"
 
 enum sql_transaction_state { SQL_IMPLICIT, SQL_BLOCK, SQL_FAILED };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the scans of a statement's target in its plan, and gives them one window of series. */
 #include "sql/executor/scan/target_windows.h"
+#include "base/index_map.h"
 #include "base/mem.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/scan/windowed_scan.h"
 #include "tsdb/catalog/temporary_catalog.h"
-#include "tsdb/core/index_map.h"
 #include "tsdb/query/series_windows.h"
 
 /* A table whose buckets a view has stored is read by two scans. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An insert-only, open-addressing hash table with one writer and lock-free readers. */
-#include "tsdb/core/index_map.h"
+#include "base/index_map.h"
 
 #include "base/check.h"
 #include "base/mem.h"

@@ -5,8 +5,8 @@
  * To grow, the writer fills a larger table and publishes it with one store. Readers may still be
  * using the old tables, so these keep their addresses until the map is freed, but their pages go
  * back to the system. A reader that misses in an old table searches the new one. */
-#ifndef TIDEMARK_TSDB_CORE_INDEX_MAP_H
-#define TIDEMARK_TSDB_CORE_INDEX_MAP_H
+#ifndef TIDEMARK_BASE_INDEX_MAP_H
+#define TIDEMARK_BASE_INDEX_MAP_H
 
 #include <stdatomic.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "tsdb/core/index_map.h"
+#include "base/index_map.h"
 
 #include <pthread.h>
 
