@@ -14,7 +14,6 @@
 #include "ingest/lines/line_value.h"
 #include "proto/cluster_version.h"
 #include "tsdb/apply/loss_account.h"
-#include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/catalog/time_unit.h"
 

@@ -11,7 +11,6 @@
 #include "base/index_map.h"
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_rules.h"
-#include "tsdb/catalog/declared_default.h"
 
 struct key_default {
     bool is_known;

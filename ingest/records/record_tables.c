@@ -11,7 +11,6 @@
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_editor.h"
 #include "tsdb/apply/loss_account.h"
-#include "tsdb/catalog/declared_default.h"
 
 struct cell {
     struct record_entry *entry;           /* the record that supplies this column, or NULL */

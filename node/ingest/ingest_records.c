@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/table_field.h"
 
 enum { BATCH_SIZE = 4 * LIMIT_MIB, BATCH_SIZE_MAX = 4 * BATCH_SIZE }; /* bytes of parsed records */

@@ -66,6 +66,23 @@ struct declared_field {
     const char *comment;
 };
 
+/* Whether a column or tag gets a value when a row leaves it out. */
+static inline bool declared_has_default(const struct declared_field *f)
+{
+    return f->default_text != NULL || f->identity != IDENTITY_NONE;
+}
+
+/* By default, a tag column shows a SQL comment that marks it as a tag. Storing this sentinel
+ * suppresses that comment. No user can write it, because it is not valid UTF-8. It is part of the
+ * format from cluster version 4 on. */
+#define DECLARED_COMMENT_REMOVED "\xff"
+
+/* Returns the user's comment text, or NULL if the comment is absent or was removed. */
+static inline const char *declared_comment_text(const char *stored)
+{
+    return stored != NULL && strcmp(stored, DECLARED_COMMENT_REMOVED) != 0 ? stored : NULL;
+}
+
 /* Returns n for a varchar(n) field, or 0 if the field has no limit in characters. */
 static inline uint32_t declared_characters_max(const struct declared_field *f)
 {

@@ -5,7 +5,6 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-#include "tsdb/catalog/declared_default.h"
 #include "tsdb/catalog/declared_printer.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table.h"

@@ -2,7 +2,6 @@
 /* Writes the fields, constraints and options of a relation as JSON for the change stream. */
 #include "tsdb/changes/change_definition.h"
 
-#include "tsdb/catalog/declared_comment.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/catalog/time_unit.h"
 

@@ -9,7 +9,6 @@
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/core/sql_stop.h"
-#include "tsdb/catalog/declared_comment.h"
 #include "tsdb/catalog/table_role.h"
 
 enum { UTF8_SIZE_MAX = 4 };

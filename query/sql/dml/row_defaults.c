@@ -13,7 +13,6 @@
 #include "sql/dml/row_rules.h"
 #include "sql/dml/row_writer_state.h"
 #include "sql/transaction/transaction_state.h"
-#include "tsdb/catalog/declared_default.h"
 
 enum {
     ROW_IDS_AT_ONCE_MAX = 64 * ROW_IDS_PER_SERIES,

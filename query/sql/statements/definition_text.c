@@ -6,7 +6,6 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/catalog.h"
-#include "tsdb/catalog/declared_comment.h"
 
 static const struct sql_print_style style = {.pretty = true, .hides_schema = true};
 

@@ -3,7 +3,6 @@
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/tables/table_changes.h"
-#include "tsdb/catalog/declared_comment.h"
 
 enum subject { OF_RELATION, OF_COLUMN, OF_CONSTRAINT, OF_NOTHING };
 

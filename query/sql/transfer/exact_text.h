@@ -10,7 +10,7 @@
 #define TIDEMARK_SQL_TRANSFER_EXACT_TEXT_H
 
 #include "base/bytes.h"
-#include "tsdb/core/value.h"
+#include "proto/value_type.h"
 
 enum { EXACT_TEXT_SIZE = 48, EXACT_DATE_SIZE = 11 };
 
