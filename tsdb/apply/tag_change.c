@@ -8,6 +8,7 @@
 #include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/waking.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/effect/effect.h"
@@ -196,10 +197,9 @@ void tag_change_erase_dropped(struct tsdb *db, const struct table *t, uint64_t i
     CHECK(code == ERR_OK);
     struct buf tags = {0};
     int64_t size = 0;
-    size_t active = series_set_count(t->series);
-    for (size_t i = 0; i < active + series_set_woken_count(t->series, index); i++) {
-        struct series *s = i < active ? series_set_at(t->series, i)
-                                      : series_set_woken(t->series, i - active)->series;
+    const struct resident_series all = resident_series_of(t->series, index);
+    for (size_t i = 0; i < all.count; i++) {
+        struct series *s = resident_series_at(&all, i);
         if (tag_values_change(&unchanged, series_tags(s, UINT64_MAX), &tags)) {
             size += (int64_t)tags.size - (int64_t)series_tags(s, UINT64_MAX).size;
             set_tags(db, t->series, s, index, buf_bytes(&tags));

@@ -144,12 +144,6 @@ static inline bool table_can_have_history(const struct table *t)
     return !table_has_row_ids(t) && !t->internal && t->columns[0].type == VALUE_TIMESTAMP;
 }
 
-/* Whether lists of relations and the change stream leave 't' out. */
-static inline bool table_is_unlisted(const struct table *t)
-{
-    return t->declared.is_filling || table_is_history(t);
-}
-
 /* False for a view, a sequence and a hidden table. */
 static inline bool table_is_base_table(const struct table *t)
 {

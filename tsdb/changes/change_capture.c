@@ -8,6 +8,7 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/changes/change_log.h"
 
 /* --- SHAPE and SERIES records --- */
@@ -258,7 +259,7 @@ static bool is_wanted(const struct effect *x)
 {
     const struct table *t = x->table;
     return x->series.form == SERIES_BY_FILTERS ||
-           (!x->is_copy && !t->declared.is_filling && !database_is_hidden(bytes_str(t->database)));
+           (!x->is_copy && table_is_among(t, TABLES_STREAMED));
 }
 
 void change_capture_observe(const struct effect_context *c, const struct effect *x)
@@ -310,9 +311,6 @@ static void add_database(struct tsdb *db, enum change_kind kind, const struct da
 static void add_table(struct tsdb *db, enum change_kind kind, const struct table *old,
                       const struct table *t)
 {
-    if (database_is_hidden(bytes_str(t->database))) {
-        return;
-    }
     struct buf *b = change_log_draft(db);
     if (old != NULL) {
         table_encode(old, b);
@@ -326,7 +324,7 @@ static void add_table(struct tsdb *db, enum change_kind kind, const struct table
 static const struct table *counterpart(const struct catalog *c, const struct table *t)
 {
     const struct table *same = catalog_version(c, t);
-    if (same != NULL && !same->declared.is_filling) {
+    if (same != NULL && table_is_among(same, TABLES_NAMED)) {
         return same;
     }
     if (catalog_relation(c, table_relation_id(t)) == NULL) {
@@ -334,7 +332,8 @@ static const struct table *counterpart(const struct catalog *c, const struct tab
     }
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *other = catalog_table(c, i);
-        if (table_relation_id(other) == table_relation_id(t) && !other->declared.is_filling) {
+        if (table_relation_id(other) == table_relation_id(t) &&
+            table_is_among(other, TABLES_NAMED)) {
             return other;
         }
     }
@@ -400,7 +399,7 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
     struct table_range removed = catalog_changed_tables(before, after);
     for (size_t i = removed.first; i < removed.end; i++) {
         const struct table *t = catalog_table(before, i);
-        if (!table_is_unlisted(t) && counterpart(after, t) == NULL) {
+        if (table_is_among(t, TABLES_STREAMED) && counterpart(after, t) == NULL) {
             add_table(db, CHANGE_DROP_TABLE, NULL, t);
         }
     }
@@ -421,7 +420,7 @@ void change_capture_catalog(struct tsdb *db, const struct catalog *before,
     struct table_range added = catalog_changed_tables(after, before);
     for (size_t i = added.first; i < added.end; i++) {
         const struct table *t = catalog_table(after, i);
-        if (!table_is_unlisted(t)) {
+        if (table_is_among(t, TABLES_STREAMED)) {
             compare_table(db, before, t);
         }
     }

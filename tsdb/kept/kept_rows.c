@@ -2,6 +2,8 @@
 /* Estimates row counts from the extents of parts, and from a sample of the series in memory. */
 #include "tsdb/kept/kept_rows.h"
 
+#include "tsdb/catalog/resident_series.h"
+
 enum { SAMPLED_SERIES_MAX = 256, EXAMINED_SERIES_MAX = 64 * 1024 };
 
 static uint64_t count_within(const struct extent *x, int64_t first, int64_t last)
@@ -59,15 +61,12 @@ uint64_t kept_rows_in_memory(const struct version *v, const struct table *t)
 
 bool kept_rows_are_newer(const struct version *v, const struct table *t, uint64_t index)
 {
-    size_t active_count = series_set_count(t->series);
-    size_t count = active_count + series_set_woken_count(t->series, index);
-    for (size_t i = 0; i < count && i < EXAMINED_SERIES_MAX; i++) {
-        const struct memory_chunk *c = first_chunk(
-            v->active, i < active_count ? series_set_at(t->series, i)
-                                        : series_set_woken(t->series, i - active_count)->series);
+    const struct resident_series all = resident_series_of(t->series, index);
+    for (size_t i = 0; i < all.count && i < EXAMINED_SERIES_MAX; i++) {
+        const struct memory_chunk *c = first_chunk(v->active, resident_series_at(&all, i));
         if (c != NULL && c->index_base < index) {
             return true;
         }
     }
-    return count > EXAMINED_SERIES_MAX;
+    return all.count > EXAMINED_SERIES_MAX;
 }

@@ -6,7 +6,7 @@
 #include "proto/cluster_version.h"
 #include "proto/wire_message.h"
 #include "tsdb/catalog/catalog_lists.h"
-#include "tsdb/catalog/hidden_database.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/effect/effect_reader.h"
 #include "tsdb/kept/kept_rows.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -31,7 +31,7 @@ struct search {
 /* Whether the checkpoint before the command has the table, and users can see it. */
 static bool is_protected(const struct search *s, const struct table *t)
 {
-    return !t->declared.is_filling && !database_is_hidden(bytes_str(t->database)) &&
+    return table_is_among(t, TABLES_KEPT) &&
            (s->index == 0 || t->index_created <= s->checkpoint_index || t->declared.origin_id != 0);
 }
 

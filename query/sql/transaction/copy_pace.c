@@ -4,6 +4,7 @@
 
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/quota.h"
+#include "tsdb/catalog/resident_series.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/series/series_limits.h"
 
@@ -27,7 +28,7 @@ static const struct {
 
 static size_t count_in_memory(const struct table *t)
 {
-    return series_set_count(t->series) + series_set_woken_count(t->series, UINT64_MAX);
+    return resident_series_of(t->series, UINT64_MAX).count;
 }
 
 static uint64_t lower_limit(uint64_t limit, uint64_t optional)
