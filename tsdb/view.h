@@ -56,9 +56,6 @@ struct view_memory {
 /* The memory tables that have rows of a series, newest first. Returns their number. */
 size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX]);
-/* Returns how many active series of a table are visible in the view. They are a prefix of the table's
- * series set. */
-size_t view_series_count(const struct tsdb_view *v, const struct table *t);
 /* Gets the time range of a table's rows in the cold parts of a VGroup. Returns false if there are
  * no such rows. */
 bool view_cold_times(const struct tsdb_view *v, unsigned vgroup, uint64_t table_id,

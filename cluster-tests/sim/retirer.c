@@ -207,7 +207,7 @@ static void check_keys(struct node *n, const struct tsdb_view *v, const struct t
         (void)series_set_add(seen, s->id, s->index_created, s->key, s->key);
     }
     if (series_cursor_close(cursor, ERR_OK, NULL) == ERR_OK &&
-        series_set_count(seen) != series_set_total(t->series)) {
+        series_set_total(seen) != series_set_total(t->series)) {
         world_fail(n->world, "%s: %s has other series than it counts", n->name, t->name);
     }
     series_set_unref(seen);

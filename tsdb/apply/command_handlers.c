@@ -19,6 +19,7 @@
 #include "tsdb/apply/range_delete.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/tag_change.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_apply.h"
@@ -47,16 +48,17 @@ static size_t find_run(struct write_batch *w, size_t at)
 {
     const struct series_set *set = w->table->series;
     const struct series *first = series_set_find(set, w->series[at].hash, w->series[at].key);
-    size_t end = series_set_count(set);
-    size_t position = first != NULL ? series_set_position(set, first->id) : end;
+    size_t end = active_series_count(set);
+    size_t position = first != NULL ? active_series_position(set, first->id) : end;
     for (; at < w->series_count && position < end; at++, position++) {
         struct write_series *s = &w->series[at];
-        struct series *series = series_set_at(set, position);
+        struct series *series = active_series_at(set, position);
         if (!s->used || !bytes_equal(series->key, s->key)) {
             break;
         }
         if (position + SERIES_PREFETCH_DISTANCE < end) {
-            series_prefetch(series_set_at(set, position + SERIES_PREFETCH_DISTANCE), s->key.size);
+            series_prefetch(active_series_at(set, position + SERIES_PREFETCH_DISTANCE),
+                            s->key.size);
         }
         /* Another core has parsed the batch, so its keys are not in this core's cache either. */
         if (at + SERIES_PREFETCH_DISTANCE < w->series_count) {

@@ -52,7 +52,7 @@ static uint64_t find_series(struct runs *x, const struct scan_request *r)
     struct series_search search;
     uint64_t found = 0;
     size_t next = 0; /* the position after the previous match */
-    series_search_init_current(&search, r);
+    series_search_init_active_now(&search, r);
     for (const struct series *s = series_search_next(&search); s != NULL;
          s = series_search_next(&search)) {
         add_series(x, s->id, found++ > 0 && series_search_position(&search) == next);

@@ -8,6 +8,7 @@
 #include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/waking.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/resident_series.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/changes/change_log.h"
@@ -112,7 +113,7 @@ static struct series *next_in_memory(struct series_search *search, size_t *woken
     const struct scan_request *r = search->request;
     const struct series_set *set = r->table->series;
     if (series_search_next(search) != NULL) {
-        return series_set_at(set, series_search_position(search));
+        return active_series_at(set, series_search_position(search));
     }
     while (!r->empty && *woken_at < series_set_woken_count(set, UINT64_MAX)) {
         struct series *s = series_set_woken(set, (*woken_at)++)->series;
@@ -136,7 +137,7 @@ static uint64_t visit(const struct effect_context *context, const struct change 
     struct report report = {context, c->request.table, no_series, {0}};
     uint64_t found = 0;
     *size = 0;
-    series_search_init_current(&search, &c->request);
+    series_search_init_active_now(&search, &c->request);
     size_t woken_at = 0;
     for (struct series *s; (s = next_in_memory(&search, &woken_at)) != NULL;) {
         found++;

@@ -10,6 +10,7 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/catalog_state.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
@@ -120,7 +121,7 @@ static uint64_t count_use(const struct catalog *c, const struct database *d, enu
     for (size_t i = range.first; i < range.end; i++) {
         const struct table *t = catalog_table(c, i);
         count += table_counts_series(t) && table_is_among(t, TABLES_COUNTED)
-                     ? series_set_count(t->series)
+                     ? active_series_count(t->series)
                      : 0;
     }
     return count;

@@ -16,6 +16,8 @@
 #include "base/prefetch.h"
 #include <stdlib.h>
 
+#include "tsdb/catalog/active_series.h"
+
 _Static_assert(VGROUP_COUNT <= 8, "a series has three bits for its VGroup");
 
 /* The inverted index of non-primary tags. It maps a value to the series that have had it at any
@@ -96,8 +98,8 @@ void series_set_unref(struct series_set *s)
     if (before > 1) {
         return;
     }
-    for (size_t i = 0; i < series_set_count(s); i++) {
-        series_unref(series_set_at(s, i));
+    for (size_t i = 0; i < active_series_count(s); i++) {
+        series_unref(active_series_at(s, i));
     }
     for (size_t i = 0; i < s->woken.count; i++) {
         series_unref(series_set_woken(s, i)->series);
@@ -243,23 +245,23 @@ void series_set_prefetch_new(const struct series_set *s, uint64_t hash, struct b
 static void append_merged(struct series_set *to, const struct series_set *from,
                           const struct series_edit *edit, struct series **more, size_t more_count)
 {
-    size_t total = series_set_count(from);
+    size_t total = active_series_count(from);
     size_t removed = 0;
     size_t at = 0;
     CHECK(edit->removed_count <= total);
     series_set_reserve(to, total - edit->removed_count + more_count);
     for (size_t i = 0; i < total; i++) {
         if (i + SERIES_PREFETCH_DISTANCE < total) {
-            const struct series *ahead = series_set_at(from, i + SERIES_PREFETCH_DISTANCE);
+            const struct series *ahead = active_series_at(from, i + SERIES_PREFETCH_DISTANCE);
             series_set_prefetch_new(to, ahead->hash, ahead->key);
         }
-        while (at < more_count && more[at]->id < series_set_at(from, i)->id) {
+        while (at < more_count && more[at]->id < active_series_at(from, i)->id) {
             append(to, more[at++]);
         }
         if (removed < edit->removed_count && edit->removed[removed] == i) {
             removed++;
         } else {
-            append(to, series_set_at(from, i));
+            append(to, active_series_at(from, i));
         }
     }
     CHECK(removed == edit->removed_count);
@@ -353,8 +355,8 @@ struct series *series_set_find(const struct series_set *s, uint64_t hash, struct
     return series_set_find_at(s, hash, key, UINT64_MAX);
 }
 
-struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
-                                       struct bytes value)
+struct tagged_series active_series_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
+                                          struct bytes value)
 {
     struct tagged_series primary = tag_index_find(&s->by_primary_tag, tag, value);
     const struct other_tags *x = atomic_load_explicit(&s->others, memory_order_acquire);
@@ -364,7 +366,7 @@ struct tagged_series series_set_tagged(const struct series_set *s, uint64_t inde
     return primary.count > 0 || x == NULL ? primary : tag_index_find(&x->index, tag, value);
 }
 
-size_t series_set_value_count(const struct series_set *s, uint32_t tag)
+size_t active_series_value_count(const struct series_set *s, uint32_t tag)
 {
     return tag_index_value_count(&s->by_primary_tag, tag);
 }
@@ -374,10 +376,10 @@ size_t series_set_value_count(const struct series_set *s, uint32_t tag)
 static size_t count_before(const struct series_set *s, uint64_t id, uint64_t index)
 {
     size_t low = 0;
-    size_t high = series_set_count(s);
+    size_t high = active_series_count(s);
     size_t middle = high - 1; /* probe the last series first, because most readers see all series */
     while (low < high) {
-        const struct series *series = series_set_at(s, middle);
+        const struct series *series = active_series_at(s, middle);
         if (series->id < id && series->index_created <= index) {
             low = middle + 1;
         } else {
@@ -388,12 +390,12 @@ static size_t count_before(const struct series_set *s, uint64_t id, uint64_t ind
     return low;
 }
 
-size_t series_set_position(const struct series_set *s, uint64_t id)
+size_t active_series_position(const struct series_set *s, uint64_t id)
 {
     return count_before(s, id, UINT64_MAX);
 }
 
-size_t series_set_count_at(const struct series_set *s, uint64_t index)
+size_t active_series_count_at(const struct series_set *s, uint64_t index)
 {
     return count_before(s, UINT64_MAX, index);
 }
@@ -403,14 +405,14 @@ uint64_t series_set_retagged_index(const struct series_set *s)
     return atomic_load_explicit(&s->retagged_index, memory_order_relaxed);
 }
 
-size_t series_set_count(const struct series_set *s)
+size_t active_series_count(const struct series_set *s)
 {
     return atomic_load_explicit(&s->count, memory_order_acquire);
 }
 
-struct series *series_set_at(const struct series_set *s, size_t i)
+struct series *active_series_at(const struct series_set *s, size_t i)
 {
-    CHECK(i < series_set_count(s));
+    CHECK(i < active_series_count(s));
     return *(struct series **)stable_array_at(&s->items, i, sizeof(struct series *));
 }
 
@@ -464,7 +466,7 @@ uint64_t series_retagged_index(const struct series *s, uint64_t index)
 
 void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, struct bytes tags)
 {
-    note_other_tags(set, series_set_position(set, s->id), tags, series_tags(s, UINT64_MAX));
+    note_other_tags(set, active_series_position(set, s->id), tags, series_tags(s, UINT64_MAX));
     if (index > series_set_retagged_index(set)) {
         atomic_store_explicit(&set->retagged_index, index, memory_order_relaxed);
     }
@@ -486,13 +488,13 @@ void *series_set_tags(struct series_set *set, struct series *s, uint64_t index, 
 void *series_set_forget_past(struct series_set *s, uint64_t index)
 {
     struct other_tags *old = atomic_load_explicit(&s->others, memory_order_relaxed);
-    size_t count = series_set_count(s);
+    size_t count = active_series_count(s);
     if (old == NULL || old->added < 2 * count + OTHER_TAGS_MIN) {
         return NULL;
     }
     struct other_tags *x = new_other_tags(old, index);
     for (size_t i = 0; i < count; i++) {
-        const struct series *series = series_set_at(s, i);
+        const struct series *series = active_series_at(s, i);
         add_other_tags(x, i, series_tags(series, UINT64_MAX), series->key);
     }
     atomic_store_explicit(&s->others, x, memory_order_release);
@@ -643,13 +645,13 @@ size_t series_set_total(const struct series_set *s)
 {
     size_t live = ended_set_live_count(s->ended);
     size_t woken = series_set_woken_count(s, UINT64_MAX);
-    return series_set_count(s) + (live > woken ? live : woken);
+    return active_series_count(s) + (live > woken ? live : woken);
 }
 
 uint64_t series_set_id_last(const struct series_set *s)
 {
-    size_t count = series_set_count(s);
-    uint64_t last = count > 0 ? series_set_at(s, count - 1)->id : 0;
+    size_t count = active_series_count(s);
+    uint64_t last = count > 0 ? active_series_at(s, count - 1)->id : 0;
     for (size_t i = series_set_woken_count(s, UINT64_MAX); i-- > 0;) {
         uint64_t id = series_set_woken(s, i)->series->id;
         last = id > last ? id : last;
@@ -661,8 +663,10 @@ uint64_t series_set_id_last(const struct series_set *s)
     return last;
 }
 
-struct series *series_set_of_id(const struct series_set *s, uint64_t id)
+struct series *active_series_of_id(const struct series_set *s, uint64_t id)
 {
-    size_t at = series_set_position(s, id);
-    return at < series_set_count(s) && series_set_at(s, at)->id == id ? series_set_at(s, at) : NULL;
+    size_t at = active_series_position(s, id);
+    return at < active_series_count(s) && active_series_at(s, at)->id == id
+               ? active_series_at(s, at)
+               : NULL;
 }

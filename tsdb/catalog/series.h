@@ -14,9 +14,9 @@
  * A set only grows. To remove series, the apply lane makes a new set that shares the others with
  * the old one. Readers of an earlier state keep the old set.
  *
- * Counts and positions are those of the ACTIVE series. A table may also have ended series, which
- * are in files, and woken ones, which are in memory but have no position yet (decision 58). A
- * reader that must see them all uses tsdb/ended/series_cursor.h or loaded_series.h. */
+ * A series is active, ended or woken (decision 58). Ended series are in files. Woken ones are in
+ * memory again, but only active ones have a position (active_series.h). To list them all, use
+ * tsdb/ended/series_cursor.h or tsdb/query/series_windows.h. */
 #ifndef TIDEMARK_TSDB_CATALOG_SERIES_H
 #define TIDEMARK_TSDB_CATALOG_SERIES_H
 
@@ -100,23 +100,9 @@ struct series_set *series_set_without(const struct series_set *s, const size_t *
                                       size_t count);
 /* Returns how many series_set_without() calls lie between the set that was loaded and this set. */
 uint64_t series_set_removals(const struct series_set *s);
-/* Finds the series whose tag has 'value' (in stored form) as of log index 'index' (see
- * series_tags()). The result may contain false positives. For a non-primary tag it is unordered and
- * may contain duplicates. */
-struct tagged_series series_set_tagged(const struct series_set *s, uint64_t index, uint32_t tag,
-                                       struct bytes value);
-/* How many values a primary tag has, as tag_index_value_count() counts them. */
-size_t series_set_value_count(const struct series_set *s, uint32_t tag);
-/* The number of series with a lower id, which is the position of that series if it is there. */
-size_t series_set_position(const struct series_set *s, uint64_t id);
-struct series *series_set_of_id(const struct series_set *s, uint64_t id); /* NULL: not active */
-/* The number of series that were created up to 'index'. They are the first ones. */
-size_t series_set_count_at(const struct series_set *s, uint64_t index);
 /* The index of the last change of tags; 0: none since the set was loaded. */
 uint64_t series_set_retagged_index(const struct series_set *s);
-size_t series_set_count(const struct series_set *s);
-struct series *series_set_at(const struct series_set *s, size_t i); /* sorted by id */
-size_t series_set_size(const struct series_set *s);                 /* bytes of keys and tags */
+size_t series_set_size(const struct series_set *s); /* bytes of keys and tags */
 
 /* --- ended and woken series --- */
 

@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/checkpoint/manifest_page.h"
 #include "tsdb/series/series_file.h"
@@ -115,11 +116,11 @@ void manifest_put_series(struct buf *out, const struct catalog *c, uint64_t inde
 {
     for (size_t i = 0; i < catalog_stored_count(c); i++) {
         const struct series_set *set = catalog_stored_table(c, i)->series;
-        size_t count = series_set_count_at(set, index);
-        size_t first = series_set_position(set, id_filed + 1);
+        size_t count = active_series_count_at(set, index);
+        size_t first = active_series_position(set, id_filed + 1);
         buf_put_varint(out, count - first);
         for (size_t j = first; j < count; j++) {
-            const struct series *s = series_set_at(set, j);
+            const struct series *s = active_series_at(set, j);
             buf_put_varint(out, s->id);
             buf_put_varint(out, s->index_created);
             buf_put_blob(out, series_tags(s, index));

@@ -8,6 +8,7 @@
 #include "base/mem.h"
 #include "base/pages.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/ended_set.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/codec/bundle.h"
@@ -194,11 +195,11 @@ static void list_all(struct part_build *x)
     for (size_t i = 0; i < catalog_stored_count(catalog); i++) {
         const struct table *t = catalog_stored_table(catalog, i);
         list_ended(x, t, ids);
-        size_t count = series_set_count(t->series);
-        for (size_t j = series_set_position(t->series, ids.first); j < count; j++) {
-            const struct series *s = series_set_at(t->series, j);
+        size_t count = active_series_count(t->series);
+        for (size_t j = active_series_position(t->series, ids.first); j < count; j++) {
+            const struct series *s = active_series_at(t->series, j);
             size_t ahead = j + (size_t)2 * SERIES_PREFETCH_DISTANCE;
-            series_prefetch(series_set_at(t->series, ahead < count ? ahead : j), 0);
+            series_prefetch(active_series_at(t->series, ahead < count ? ahead : j), 0);
             if (s->id > ids.last) {
                 break;
             }

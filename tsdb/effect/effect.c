@@ -63,7 +63,7 @@ static void visit_matching(struct tsdb *db, const struct effect *x, effect_visit
     const struct tsdb_view now = view_of_current(versions_pin(&db->versions));
     struct series_search search;
     struct ended_scan scan;
-    series_search_init_current(&search, x->series.filters);
+    series_search_init_active_now(&search, x->series.filters);
     ended_scan_init(&scan, &now, x->table, series_search_choice(x->series.filters));
     for (const struct series *s;
          (s = series_search_next(&search)) != NULL || (s = ended_scan_next(&scan)) != NULL;) {

@@ -3,6 +3,7 @@
 #include "tsdb/ended/series_cursor.h"
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 
 enum { WINDOW_SERIES = 65536 };
 
@@ -29,7 +30,7 @@ struct series_cursor *series_cursor_open(const struct tsdb_view *v, const struct
     c->view = v;
     c->table = t;
     c->set = view_series_set(v, t);
-    c->active_count = series_set_count_at(c->set, v->index);
+    c->active_count = active_series_count_at(c->set, v->index);
     c->choice = choice;
     c->has_more = series_set_ended(c->set) != NULL;
     return c;
@@ -72,7 +73,7 @@ static void fill_window(struct series_cursor *c)
 
 void series_cursor_seek(struct series_cursor *c, uint64_t id)
 {
-    size_t position = series_set_position(c->set, id);
+    size_t position = active_series_position(c->set, id);
     c->active_at = position > c->active_at ? position : c->active_at;
     while (c->at < c->count && c->window[c->at]->id < id) {
         series_unref(c->window[c->at++]);
@@ -88,7 +89,7 @@ uint64_t series_cursor_peek(struct series_cursor *c)
         fill_window(c);
     }
     uint64_t active =
-        c->active_at < c->active_count ? series_set_at(c->set, c->active_at)->id : UINT64_MAX;
+        c->active_at < c->active_count ? active_series_at(c->set, c->active_at)->id : UINT64_MAX;
     return c->at < c->count && c->window[c->at]->id < active ? c->window[c->at]->id : active;
 }
 
@@ -100,7 +101,7 @@ const struct series *series_cursor_next(struct series_cursor *c)
         c->returned = c->window[c->at++];
         return c->returned;
     }
-    return id != UINT64_MAX ? series_set_at(c->set, c->active_at++) : NULL;
+    return id != UINT64_MAX ? active_series_at(c->set, c->active_at++) : NULL;
 }
 
 enum err_code series_cursor_check(const struct series_cursor *c, struct err *e)

@@ -2,6 +2,7 @@
 /* Estimates row counts from the extents of parts, and from a sample of the series in memory. */
 #include "tsdb/kept/kept_rows.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/resident_series.h"
 
 enum { SAMPLED_SERIES_MAX = 256, EXAMINED_SERIES_MAX = 64 * 1024 };
@@ -49,11 +50,11 @@ static uint64_t count_chunks(const struct memory_chunk *c)
 
 uint64_t kept_rows_in_memory(const struct version *v, const struct table *t)
 {
-    size_t series_count = series_set_count(t->series);
+    size_t series_count = active_series_count(t->series);
     size_t stride = (series_count / SAMPLED_SERIES_MAX) + 1;
     uint64_t count = 0;
     for (size_t i = 0; i < series_count; i += stride) {
-        const struct series *s = series_set_at(t->series, i);
+        const struct series *s = active_series_at(t->series, i);
         count += count_chunks(first_chunk(v->active, s)) + count_chunks(first_chunk(v->frozen, s));
     }
     return count * stride;

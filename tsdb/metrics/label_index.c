@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "base/check.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/metrics/metric_labels.h"
 
@@ -129,7 +130,7 @@ static void add_some(struct label_index *x, const struct series_set *set, uint32
     size_t at = atomic_load(&x->series_count);
     for (size_t end = at + STEP_SERIES; at < end && at < count; at++) {
         struct bytes tag;
-        bool is_null = !tags_find(series_set_at(set, at)->key, tag_id, &tag);
+        bool is_null = !tags_find(active_series_at(set, at)->key, tag_id, &tag);
         if (is_null || tag.size == 0) {
             atomic_store(&x->has_empty_tags, true);
         }

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/sorted.h"
+#include "tsdb/catalog/active_series.h"
 
 enum {
     WORD_BITS = 64,
@@ -18,7 +19,7 @@ enum {
 void label_search_init(struct label_search *s, const struct table *t, uint64_t index,
                        struct scan_stop stop)
 {
-    size_t count = series_set_count_at(t->series, index);
+    size_t count = active_series_count_at(t->series, index);
     *s = (struct label_search){t, stop, count, NULL, count};
 }
 
@@ -28,7 +29,7 @@ void label_search_fetch(const struct label_search *s, const uint32_t *positions,
     for (size_t i = 0; i < count; i++) {
         size_t position = positions != NULL ? positions[i] : i;
         CHECK(position < s->visible_count);
-        out[i] = series_set_at(s->table->series, position);
+        out[i] = active_series_at(s->table->series, position);
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/view.h"
 
 enum { PAGE_GAPS = 1024, PREFETCHED_COUNT = 64 };
@@ -121,7 +122,7 @@ void series_gaps_note(struct series_gaps *g, size_t position)
         return;
     }
     const struct version *v = g->view->version;
-    uint64_t generation = generation_of(series_set_at(g->table->series, position));
+    uint64_t generation = generation_of(active_series_at(g->table->series, position));
     if (g->view->own != NULL || g->from > g->until ||
         generation >= (v->frozen != NULL ? v->frozen : v->active)->generation) {
         return;
@@ -160,7 +161,7 @@ static size_t filter_some(const struct gap_table *x, const struct series_gaps *g
         size_t page = positions[i] / PAGE_GAPS;
         bool has_page = page < x->page_count && x->pages[page] != NULL;
         gaps[i] = has_page ? &x->pages[page][positions[i] % PAGE_GAPS] : NULL;
-        series[i] = series_set_at(g->table->series, positions[i]);
+        series[i] = active_series_at(g->table->series, positions[i]);
         __builtin_prefetch(gaps[i]);
         __builtin_prefetch((const char *)series[i] + offsetof(struct series, memory_generation));
     }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/store/key_sort.h"
 #include "tsdb/store/row_journal.h"
 #include "tsdb/view.h"
@@ -180,10 +181,10 @@ static enum err_code add_part(struct builder *b, struct part *p, struct err *e)
     struct rows rows;
     struct part_source source = {0};
     rows_init(&rows, t, places, s->fields->count);
-    size_t count = view_series_count(s->view, t);
+    size_t count = active_series_count_at(t->series, s->view->index);
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        uint64_t id = series_set_at(t->series, i)->id;
+        uint64_t id = active_series_at(t->series, i)->id;
         part_source_move(&source, p, &(struct part_range){t->id, id, INT64_MIN, INT64_MAX});
         code = add_series(b, &source, &rows, e);
     }

@@ -111,7 +111,7 @@ static enum err_code scan(const struct key_search *q, const struct scan_request 
     struct series_search search;
     struct rows rows;
     struct series_reader *reader = series_reader_new(q->view, r);
-    series_search_init(&search, q->view, r);
+    series_search_init_active(&search, q->view, r);
     rows_init(&rows, r->table, r->positions, r->read_count);
     const struct series *s = NULL;
     bool done = true;
@@ -183,7 +183,7 @@ static int64_t find_distinct_after(const struct tsdb_view *v, const struct scan_
     size_t own_count = 0; /* number of series with rows written by the transaction */
     bool rises = true;
     struct series_search search;
-    series_search_init(&search, v, r);
+    series_search_init_active(&search, v, r);
     for (const struct series *s = series_search_next(&search); s != NULL && rises;
          s = series_search_next(&search)) {
         const struct memory_series *own = memtable_find(v->own->tables[s->vgroup], s);

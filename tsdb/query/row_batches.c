@@ -3,12 +3,13 @@
 #include "tsdb/query/row_batches.h"
 
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 
 enum { BATCH_SIZE = 640 * LIMIT_KIB, BATCH_SERIES_MAX = 8192 };
 
 static bool is_active(const void *table, uint64_t series_id)
 {
-    return series_set_of_id(((const struct table *)table)->series, series_id) != NULL;
+    return active_series_of_id(((const struct table *)table)->series, series_id) != NULL;
 }
 
 void row_batches_init(struct row_batches *b, const struct tsdb_view *v, const struct table *t,

@@ -63,7 +63,7 @@ struct row_scan *row_scan_open(const struct tsdb_view *v, const struct scan_requ
         return s;
     }
     s->reader = series_reader_new(v, r);
-    series_search_init(&s->search, v, r);
+    series_search_init_active(&s->search, v, r);
     s->by_blocks = series_reader_takes_blocks(s->reader) && r->shares_strings;
     return s;
 }

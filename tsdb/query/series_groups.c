@@ -60,7 +60,7 @@ static void find_series(struct series_groups *g, const struct tsdb_view *v,
 {
     struct finder x = {.request = r};
     struct series_search search;
-    series_search_init(&search, v, r);
+    series_search_init_active(&search, v, r);
     g->by_age = mem_alloc((search.end + 1) * sizeof *g->by_age);
     g->places = mem_alloc((search.end + 1) * sizeof *g->places);
     for (const struct series *s = series_search_next(&search); s != NULL;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/codec/block_column.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/query/run_reader.h"
@@ -72,7 +73,7 @@ static bool wants_series(const void *context, uint64_t series_id)
     if (r->has_ended) {
         return is_listed(r, series_id);
     }
-    const struct series *s = series_set_of_id(r->table->series, series_id);
+    const struct series *s = active_series_of_id(r->table->series, series_id);
     return s != NULL && s->index_created <= r->index && scan_request_matches(r, s);
 }
 

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/sorted.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -20,8 +21,8 @@ enum {
 static struct tagged_series find_tagged(const struct scan_request *r, const struct scan_filter *f,
                                         size_t i)
 {
-    return series_set_tagged(r->table->series, r->index, r->table->tags[f->position].id,
-                             f->any_of[i]);
+    return active_series_tagged(r->table->series, r->index, r->table->tags[f->position].id,
+                                f->any_of[i]);
 }
 
 /* Estimates how many series have one of the filter's values. It includes series newer than the
@@ -91,7 +92,7 @@ static bool list_by_key(struct series_search *x)
     if (fixed) {
         struct bytes k = buf_bytes(&key); /* may be empty */
         const struct series *s = series_set_find(set, series_key_hash(k), k);
-        size_t position = s == NULL ? x->end : series_set_position(set, s->id);
+        size_t position = s == NULL ? x->end : active_series_position(set, s->id);
         x->found = mem_array(1, sizeof *x->found);
         x->found[0] = (uint32_t)position;
         x->end = position < x->end ? 1 : 0;
@@ -127,15 +128,15 @@ static void search(struct series_search *x, const struct scan_request *r, size_t
     }
 }
 
-void series_search_init(struct series_search *x, const struct tsdb_view *v,
-                        const struct scan_request *r)
+void series_search_init_active(struct series_search *x, const struct tsdb_view *v,
+                               const struct scan_request *r)
 {
-    search(x, r, view_series_count(v, r->table));
+    search(x, r, active_series_count_at(r->table->series, v->index));
 }
 
-void series_search_init_current(struct series_search *x, const struct scan_request *r)
+void series_search_init_active_now(struct series_search *x, const struct scan_request *r)
 {
-    search(x, r, series_set_count(r->table->series));
+    search(x, r, active_series_count(r->table->series));
 }
 
 void series_search_deinit(struct series_search *x)
@@ -149,7 +150,7 @@ const struct series *series_search_at(const struct series_search *x, size_t at)
     if (x->request->series != NULL) {
         return x->request->series[at];
     }
-    return series_set_at(x->request->table->series, x->found != NULL ? x->found[at] : at);
+    return active_series_at(x->request->table->series, x->found != NULL ? x->found[at] : at);
 }
 
 const struct series *series_search_next(struct series_search *x)
@@ -224,7 +225,7 @@ static enum err_code list_ended(const struct tsdb_view *v, const struct scan_req
         scan_request_key(r, &key) && series_search_reads_files(v, r)
             ? view_find_series(v, r->table, buf_bytes(&key), &s, e)
             : view_list_ended(v, r->table, series_search_choice_of_rows(v, r), out, e);
-    if (s != NULL && series_set_of_id(r->table->series, s->id) == NULL) {
+    if (s != NULL && active_series_of_id(r->table->series, s->id) == NULL) {
         *out = (struct series_list){mem_dup(&s, sizeof(struct series *)), 1, 1};
     }
     buf_deinit(&key);
@@ -240,7 +241,7 @@ enum err_code series_search_add_ended(const struct tsdb_view *v, struct scan_req
                              : list_ended(v, r, &ended, e);
     if (code == ERR_OK && ended.count > 0) {
         struct series_search active;
-        series_search_init(&active, v, r);
+        series_search_init_active(&active, v, r);
         const struct series **all =
             arena_take(&r->arena, (active.end + ended.count) * sizeof(struct series *));
         const struct series *s = series_search_next(&active);

@@ -19,10 +19,10 @@ struct series_search {
     size_t end; /* number of entries in 'found', or of series if 'found' is NULL */
 };
 
-void series_search_init(struct series_search *x, const struct tsdb_view *v,
-                        const struct scan_request *r);
+void series_search_init_active(struct series_search *x, const struct tsdb_view *v,
+                               const struct scan_request *r);
 /* Apply lane only. Searches the series as they are now, also those of the current entry. */
-void series_search_init_current(struct series_search *x, const struct scan_request *r);
+void series_search_init_active_now(struct series_search *x, const struct scan_request *r);
 void series_search_deinit(struct series_search *x); /* accepts a zeroed struct */
 /* Returns the candidate at position 'at' (below x->end), whether or not it matches. */
 const struct series *series_search_at(const struct series_search *x, size_t at);

@@ -3,6 +3,8 @@
  * to size windows, skip gaps and find the newest row. */
 #include "tsdb/query/series_span.h"
 
+#include "tsdb/catalog/active_series.h"
+
 enum { MANY_SERIES = 1000 };
 
 static void add_times(struct series_span *x, int64_t first, int64_t last, uint64_t row_count)
@@ -122,7 +124,7 @@ static size_t add_parts(struct series_span *x, const struct tsdb_view *v,
     if (view_cold_times(v, s->vgroup, r->table->id, &cold) && cold.time_last >= r->from &&
         cold.time_first <= r->until) {
         /* Assume that the series has an average share of the cold rows. */
-        uint64_t series_count = series_set_count(r->table->series) / HASH_VGROUP_COUNT + 1;
+        uint64_t series_count = active_series_count(r->table->series) / HASH_VGROUP_COUNT + 1;
         add_times(x, cold.time_first, cold.time_last, cold.row_count / series_count + 1);
     }
     return parts.count;

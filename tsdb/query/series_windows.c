@@ -92,7 +92,7 @@ bool series_windows_fit(const struct series_windows *w)
 static void list_active(struct series_windows *w)
 {
     struct series_search active;
-    series_search_init(&active, w->view, &w->request);
+    series_search_init_active(&active, w->view, &w->request);
     for (const struct series *s; (s = series_search_next(&active)) != NULL;) {
         series_list_add(&w->list, s);
     }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counts distinct tag values by their hashes, of which it keeps a bounded sample. */
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/core/id_array.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/query/table_statistics.h"
@@ -47,7 +48,7 @@ enum err_code table_count_tag_values(const struct tsdb_view *v, const struct tab
                                      struct scan_stop stop, uint64_t *counts, struct err *e)
 {
     const struct series_set *set = view_series_set(v, t);
-    size_t active = series_set_count_at(set, v->index);
+    size_t active = active_series_count_at(set, v->index);
     struct sample *samples = mem_array(t->tag_count + 1, sizeof *samples);
     for (size_t i = 0; i < t->tag_count; i++) {
         samples[i].hashes.item_size = sizeof(uint64_t);
@@ -56,7 +57,7 @@ enum err_code table_count_tag_values(const struct tsdb_view *v, const struct tab
     bool is_stopped = false;
     ended_scan_init(&scan, v, t, series_all());
     for (size_t i = 0; !is_stopped; i++) {
-        const struct series *s = i < active ? series_set_at(set, i) : ended_scan_next(&scan);
+        const struct series *s = i < active ? active_series_at(set, i) : ended_scan_next(&scan);
         if (s == NULL) {
             break;
         }

@@ -2,6 +2,7 @@
 /* Sizes a round of woken series by the limits, the quota and the memory budget. */
 #include "tsdb/rollup/refresh_wakes.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/ended/loaded_series.h"
 
@@ -25,7 +26,7 @@ static uint64_t count_active(const struct catalog *c)
     uint64_t count = 0;
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *t = catalog_table(c, i);
-        count += table_counts_series(t) ? series_set_count(t->series) : 0;
+        count += table_counts_series(t) ? active_series_count(t->series) : 0;
     }
     return count;
 }
@@ -48,7 +49,7 @@ void refresh_wakes_set_bounds(struct refresh_wakes *w, const struct tsdb_view *v
                    count_active(now->catalog));
     lower_to_share(&w->count_max,
                    (uint64_t)settings_value(now->settings, SETTING_KEY_SERIES_MAX_PER_TABLE),
-                   series_set_count(source->series));
+                   active_series_count(source->series));
     lower_to_share(&w->count_max, quota.max, quota_meter_used(&quota));
     lower_to_share(&w->size_max, loaded_series_budget(v->loaded),
                    loaded_series_budget_used(v->loaded));

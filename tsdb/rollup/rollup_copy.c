@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/core/arena.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_compute.h"
@@ -105,8 +106,8 @@ static void clear_batch(struct rollup_copy *x)
 /* Adds the next series to the batch, if it belongs to this pass. False: the pass has ended. */
 static bool list_next(struct rollup_copy *x)
 {
-    struct series *active = x->active_at < view_series_count(x->view, x->source)
-                                ? series_set_at(x->source->series, x->active_at++)
+    struct series *active = x->active_at < active_series_count_at(x->source->series, x->view->index)
+                                ? active_series_at(x->source->series, x->active_at++)
                                 : NULL;
     const struct series *s = active != NULL ? active : ended_scan_next(&x->scan);
     if (s == NULL) {

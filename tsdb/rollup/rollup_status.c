@@ -4,6 +4,7 @@
 #include "tsdb/rollup/rollup_status.h"
 
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/ended_set.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -13,7 +14,7 @@
 static size_t count_before(const struct series_set *set, uint64_t id)
 {
     const struct ended_set *ended = series_set_ended(set);
-    size_t count = series_set_position(set, id);
+    size_t count = active_series_position(set, id);
     for (size_t i = 0; ended != NULL && i < ended->count; i++) {
         const struct ended_file *f = &ended->files[i];
         count += f->head->bounds.id_last < id ? f->head->count - f->dead.count : 0;

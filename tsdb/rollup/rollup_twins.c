@@ -2,6 +2,8 @@
 /* Finds twins in the series set of a store, and in the heads of its ended files. */
 #include "tsdb/rollup/rollup_twins.h"
 
+#include "tsdb/catalog/active_series.h"
+
 struct bytes rollup_twin_key(const struct table *store, uint64_t series_id,
                              uint8_t key[ROLLUP_TWIN_KEY_SIZE])
 {
@@ -87,9 +89,9 @@ static bool open_next_file(struct twin_walk *w)
 const struct series *twin_walk_next(struct twin_walk *w)
 {
     const struct series_set *set = w->store->series;
-    size_t active = series_set_count_at(set, w->index);
+    size_t active = active_series_count_at(set, w->index);
     if (w->position < active) {
-        return series_set_at(set, w->position++);
+        return active_series_at(set, w->position++);
     }
     if (w->position - active < series_set_woken_count(set, w->index)) {
         const struct series *s = series_set_woken(set, w->position++ - active)->series;

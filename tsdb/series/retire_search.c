@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/ended_scan.h"
@@ -311,7 +312,8 @@ static int64_t cutoff_of(const struct retire_search *s, const struct tsdb *db,
     if (after_ms > 0 && min_count(v) == 0) {
         return INT64_MAX;
     }
-    size_t count = takes_any(s, v, t) ? series_set_total(t->series) : series_set_count(t->series);
+    size_t count =
+        takes_any(s, v, t) ? series_set_total(t->series) : active_series_count(t->series);
     if (after_ms == 0 || count < min_count(v) || table_time_unit_ns(t) == 0) {
         return INT64_MIN;
     }
@@ -360,15 +362,15 @@ static bool find_twins(struct retire_search *s, const struct version *v, const s
         return true;
     }
     f->generation = s->memory_generation;
-    size_t end = series_set_count_at(store->series, s->began_index);
-    size_t at = series_set_position(store->series, s->series_id);
+    size_t end = active_series_count_at(store->series, s->began_index);
+    size_t at = active_series_position(store->series, s->series_id);
     for (; at < end && *left > 0 && s->series_count + f->series.count < RETIREMENT_SERIES_MAX;
          at++, (*left)--) {
-        const struct series *twin = series_set_at(store->series, at);
+        const struct series *twin = active_series_at(store->series, at);
         uint64_t id = twin_source_id(twin->key);
         s->series_id = twin->id + 1;
         if (twin->memory_generation < f->generation &&
-            (series_set_of_id(source->series, id) == NULL ||
+            (active_series_of_id(source->series, id) == NULL ||
              (leaving != NULL && id_list_has_between(leaving, id, id)))) {
             id_list_add(&f->series, twin->id);
         }
@@ -390,11 +392,11 @@ static bool find_series(struct retire_search *s, const struct tsdb_view *v, cons
     f->generation = hurries ? s->memory_generation : s->generation;
     f->awaits_flush |= hurries && series_set_woken_count(t->series, s->began_index) > 0;
     struct probe p = open_probe(v, t);
-    size_t end = series_set_count_at(t->series, s->began_index);
-    size_t at = series_set_position(t->series, s->series_id);
+    size_t end = active_series_count_at(t->series, s->began_index);
+    size_t at = active_series_position(t->series, s->series_id);
     for (; at < end && *left > 0 && s->series_count + found->count < RETIREMENT_SERIES_MAX;
          at++, (*left)--) {
-        const struct series *series = series_set_at(t->series, at);
+        const struct series *series = active_series_at(t->series, at);
         s->series_id = series->id + 1;
         if (hurries && series_set_find(original->series, series->hash, series->key) != NULL) {
             continue;
@@ -455,7 +457,7 @@ static void end_table(struct retire_search *s, const struct tsdb_view *v, const 
     struct found_table *f = &s->tables[s->table_count];
     size_t share = s->is_near_limit ? ENDED_SHARE_NEAR_LIMIT : ENDED_SHARE;
     if (!takes_any(s, v->version, t) && original_of(s, v->version, t) == NULL &&
-        f->series.count < series_set_count(t->series) / share &&
+        f->series.count < active_series_count(t->series) / share &&
         f->series.count < RETIREMENT_SERIES_MAX) {
         f->series.count = 0;
     }
@@ -508,7 +510,7 @@ static void measure_found(struct retire_search *s, const struct tsdb *db, const 
         struct probe p = open_probe(v, t);
         for (; s->series_at < f->series.count && left > 0; s->series_at++, left--) {
             const struct series *series =
-                series_set_of_id(t->series, f->series.items[s->series_at]);
+                active_series_of_id(t->series, f->series.items[s->series_at]);
             f->times[s->series_at] =
                 series != NULL
                     ? measure(&p, series, ended_is_weakened(db->weaken, ENDED_WEAKEN_BOUNDS))
@@ -545,7 +547,7 @@ static void put_table(struct retire_search *s, const struct probe *p, const stru
     for (size_t i = 0; i < f->series.count && size + times.size < LIST_SIZE_MAX; i++) {
         uint64_t id = f->series.items[i];
         if (f->times[i].first > f->times[i].last ||
-            !is_quiet(s, p, series_set_of_id(p->table->series, id), f->generation)) {
+            !is_quiet(s, p, active_series_of_id(p->table->series, id), f->generation)) {
             continue;
         }
         group = ids.count % RETIREMENT_GROUP == 0 ? no_times : group;

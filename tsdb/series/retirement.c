@@ -16,6 +16,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "tsdb/catalog/active_series.h"
+
 /* Activating copies the indexes of a table, so it waits for this many woken series, or for this
  * share of the active ones. Until then they are in the manifest, and every scan tests them. */
 enum { WOKEN_MANY = 512, WOKEN_SHARE = 16 };
@@ -172,8 +174,9 @@ static size_t take_series(const struct tsdb *db, const struct order *o, size_t *
     const struct series_set *set = o->table->series;
     size_t count = 0;
     size_t at = 0;
-    for (size_t position = 0; position < series_set_count(set) && at < o->ids.count; position++) {
-        const struct series *s = series_set_at(set, position);
+    for (size_t position = 0; position < active_series_count(set) && at < o->ids.count;
+         position++) {
+        const struct series *s = active_series_at(set, position);
         while (at < o->ids.count && o->ids.items[at] < s->id) {
             at++;
         }
@@ -270,7 +273,7 @@ static void tidy(struct tsdb *db, const struct table *t, bool may_drop)
     int64_t floor =
         may_drop && !rollup_is_source(db->versions.current, t->id) ? t->time_floor : INT64_MIN;
     size_t woken = series_set_woken_count(t->series, UINT64_MAX);
-    bool is_due = woken >= WOKEN_MANY || woken > series_set_count(t->series) / WOKEN_SHARE;
+    bool is_due = woken >= WOKEN_MANY || woken > active_series_count(t->series) / WOKEN_SHARE;
     for (size_t i = 0; i < now->count && !is_due; i++) {
         is_due = now->files[i].head->bounds.time_last < floor;
     }

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/codec/text_copies.h"
 #include "tsdb/store/part_source.h"
@@ -77,7 +78,7 @@ static enum err_code write_block(struct part_writer *w, const struct table *t,
     size_t size = 0;
     size_t largest = 0;
     for (; *at < end && *at - first < LIMIT_BLOCK_ROWS_MAX && size < ROWS_HEAP_SIZE; (*at)++) {
-        struct bytes tags = series_tags(series_set_at(t->series, *at), c->index);
+        struct bytes tags = series_tags(active_series_at(t->series, *at), c->index);
         size += tags.size;
         if (copies != NULL) {
             buf_reset(&pieces);
@@ -90,7 +91,7 @@ static enum err_code write_block(struct part_writer *w, const struct table *t,
     struct series_rows *r = open_rows(t->id, 1 + largest / LIMIT_STRING_SIZE_MAX);
     struct cursor blobs = cursor_of(buf_bytes(&stored));
     for (size_t i = first; i < *at; i++) {
-        add_row(&r->rows, series_set_at(t->series, i), cursor_blob(&blobs));
+        add_row(&r->rows, active_series_at(t->series, i), cursor_blob(&blobs));
     }
     text_copies_close(copies);
     buf_deinit(&pieces);
@@ -103,8 +104,8 @@ static enum err_code write_block(struct part_writer *w, const struct table *t,
 static enum err_code write_table(struct part_writer *w, const struct table *t,
                                  const struct series_file_content *c, struct err *e)
 {
-    size_t at = series_set_position(t->series, c->id_first);
-    size_t end = series_set_position(t->series, c->id_last + 1);
+    size_t at = active_series_position(t->series, c->id_first);
+    size_t end = active_series_position(t->series, c->id_last + 1);
     enum err_code code = ERR_OK;
     while (at < end && code == ERR_OK) {
         code = write_block(w, t, c, &at, end, e);
@@ -166,8 +167,8 @@ static bool make_key(const struct table *t, struct bytes tags, struct buf *key)
 
 bool series_file_add(const struct table *t, const struct stored_series *s, struct buf *key)
 {
-    size_t count = series_set_count(t->series);
-    const struct series *before = count == 0 ? NULL : series_set_at(t->series, count - 1);
+    size_t count = active_series_count(t->series);
+    const struct series *before = count == 0 ? NULL : active_series_at(t->series, count - 1);
     bool rising =
         before == NULL || (s->id > before->id && s->index_created >= before->index_created);
     if (s->id == 0 || !rising || count >= LIMIT_SERIES_SETTING_MAX || !make_key(t, s->tags, key) ||

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/series.h"
 
@@ -45,7 +46,7 @@ struct series_limits series_limits_of(const struct catalog *c, const struct sett
 struct series_usage series_usage_of_table(const struct table *t)
 {
     return table_counts_series(t)
-               ? (struct series_usage){series_set_count(t->series), series_set_size(t->series)}
+               ? (struct series_usage){active_series_count(t->series), series_set_size(t->series)}
                : (struct series_usage){0};
 }
 
@@ -87,7 +88,7 @@ const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count
     const struct tag *widest = NULL;
     *value_count = 0;
     for (size_t i = 0; i < t->tag_count; i++) {
-        uint64_t count = series_set_value_count(t->series, t->tags[i].id);
+        uint64_t count = active_series_value_count(t->series, t->tags[i].id);
         if (t->tags[i].primary && (widest == NULL || count > *value_count)) {
             widest = &t->tags[i];
             *value_count = count;
@@ -99,12 +100,12 @@ const struct tag *series_widest_tag(const struct table *t, uint64_t *value_count
 /* Only active series are indexed. The ended ones are taken to differ in the tag with most values. */
 double series_estimate_tag_values(const struct table *t, const struct tag *tag)
 {
-    double count = (double)series_set_value_count(t->series, tag->id);
+    double count = (double)active_series_value_count(t->series, tag->id);
     if (series_set_ended(t->series) == NULL || series_widest_tag(t, &(uint64_t){0}) != tag) {
         return count;
     }
     return fmax(count, 1) * (double)series_set_total(t->series) /
-           fmax((double)series_set_count(t->series), 1);
+           fmax((double)active_series_count(t->series), 1);
 }
 
 const struct table *series_largest_table(const struct catalog *c)
@@ -113,7 +114,8 @@ const struct table *series_largest_table(const struct catalog *c)
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *t = catalog_table(c, i);
         if (table_counts_series(t) && table_is_base_table(t) &&
-            (largest == NULL || series_set_count(t->series) > series_set_count(largest->series))) {
+            (largest == NULL ||
+             active_series_count(t->series) > active_series_count(largest->series))) {
             largest = t;
         }
     }
@@ -132,7 +134,7 @@ static enum err_code refuse(enum err_cause cause, const struct table *t, const c
         (void)snprintf(culprit, sizeof culprit,
                        "; %.*s.%.*s has %zu, and its tag %.*s has %" PRIu64 " values",
                        NAME_SIZE_SHOWN, t->database, NAME_SIZE_SHOWN, t->name,
-                       series_set_count(t->series), NAME_SIZE_SHOWN, tag->name, values);
+                       active_series_count(t->series), NAME_SIZE_SHOWN, tag->name, values);
     }
     return err_set_caused(e, ERR_FULL, cause, REFUSAL_START "%s%s" ADVICE_START "%s", limit,
                           culprit, advice);
@@ -208,7 +210,7 @@ enum err_code series_limits_check_table(const struct series_limits *l, const str
                                         uint64_t more, struct err *e)
 {
     if (more == 0 || l->table_count_max == 0 || !table_counts_series(t) ||
-        series_set_count(t->series) + more <= l->table_count_max) {
+        active_series_count(t->series) + more <= l->table_count_max) {
         return ERR_OK;
     }
     char limit[NAME_SIZE_SHOWN * 2];

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/series/series_file.h"
 
 enum {
@@ -61,7 +62,8 @@ static bool was_retagged(const struct series_plan *p, const struct series_set *s
 {
     bool any = series_set_retagged_index(set) > p->state.index_before;
     for (size_t i = first; any && i < end; i++) {
-        if (series_retagged_index(series_set_at(set, i), p->state.index) > p->state.index_before) {
+        if (series_retagged_index(active_series_at(set, i), p->state.index) >
+            p->state.index_before) {
             return true;
         }
     }
@@ -73,7 +75,7 @@ static uint64_t count_between(const struct series_plan *p, uint64_t id_first, ui
     uint64_t count = 0;
     for (size_t i = 0; i < p->tables.table_count; i++) {
         const struct series_set *set = p->tables.tables[i]->series;
-        count += series_set_position(set, id_end) - series_set_position(set, id_first);
+        count += active_series_position(set, id_end) - active_series_position(set, id_first);
     }
     return count;
 }
@@ -104,8 +106,8 @@ static void add_old_file(struct series_plan *p, struct part *part)
     for (size_t i = 0; i < extents->count; i++) {
         const struct table *t = compaction_rules_table(&p->tables, extents->items[i].table_id);
         if (t != NULL) {
-            size_t first = series_set_position(t->series, file.id_first);
-            size_t end = series_set_position(t->series, file.id_last + 1);
+            size_t first = active_series_position(t->series, file.id_first);
+            size_t end = active_series_position(t->series, file.id_last + 1);
             file.count += end - first;
             changed = changed || was_retagged(p, t->series, first, end);
         }
@@ -126,9 +128,9 @@ static bool fit_in_manifest(const struct series_plan *p, uint64_t id_first)
     size_t size = 0;
     for (size_t i = 0; i < p->tables.table_count; i++) {
         const struct series_set *set = p->tables.tables[i]->series;
-        size_t end = series_set_position(set, p->state.series_id_next);
-        for (size_t j = series_set_position(set, id_first); j < end; j++) {
-            size += series_tags(series_set_at(set, j), p->state.index).size;
+        size_t end = active_series_position(set, p->state.series_id_next);
+        for (size_t j = active_series_position(set, id_first); j < end; j++) {
+            size += series_tags(active_series_at(set, j), p->state.index).size;
         }
     }
     return size <= INLINE_SIZE_MAX;
@@ -141,10 +143,10 @@ static uint64_t next_id(const struct series_plan *p, uint64_t id)
     uint64_t next = p->state.series_id_next;
     for (size_t i = 0; i < p->tables.table_count; i++) {
         const struct series_set *set = p->tables.tables[i]->series;
-        size_t count = series_set_count_at(set, p->state.index);
-        size_t at = series_set_position(set, id);
-        if (at < count && series_set_at(set, at)->id < next) {
-            next = series_set_at(set, at)->id;
+        size_t count = active_series_count_at(set, p->state.index);
+        size_t at = active_series_position(set, id);
+        if (at < count && active_series_at(set, at)->id < next) {
+            next = active_series_at(set, at)->id;
         }
     }
     return next;

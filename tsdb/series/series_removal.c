@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/ended_set.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_twins.h"
@@ -54,10 +55,10 @@ static void add_run(struct removal *r, const struct table *t, uint64_t first, ui
 {
     const struct series_set *set = t->series;
     const struct version *v = r->version;
-    size_t count = series_set_count(set);
-    for (size_t i = series_set_position(set, first); i < count && series_set_at(set, i)->id < end;
-         i++) {
-        const struct series *s = series_set_at(set, i);
+    size_t count = active_series_count(set);
+    for (size_t i = active_series_position(set, first);
+         i < count && active_series_at(set, i)->id < end; i++) {
+        const struct series *s = active_series_at(set, i);
         if (!was_written_since(r, s) && !rollups_have_twin(v->rollups, v->catalog, t->id, s->id)) {
             r->positions = mem_grow(r->positions, &r->capacity, r->count + 1, sizeof(size_t));
             r->positions[r->count++] = i;

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -182,9 +183,10 @@ static void search_at_once(struct series_sweep *s, struct probe *p, const struct
     struct ended_scan scan;
     ended_scan_init(&scan, p->view, t, choose(s, p->view, t));
     const struct series_set *set = view_series_set(p->view, t);
-    size_t active_count = series_set_count_at(set, p->view->index);
+    size_t active_count = active_series_count_at(set, p->view->index);
     for (size_t i = 0;; i++) {
-        const struct series *x = i < active_count ? series_set_at(set, i) : ended_scan_next(&scan);
+        const struct series *x =
+            i < active_count ? active_series_at(set, i) : ended_scan_next(&scan);
         if (x == NULL) {
             break;
         }
@@ -202,9 +204,9 @@ static bool search_table(struct series_sweep *s, struct probe *p, const struct t
                          size_t *left)
 {
     size_t ended_count = ended_set_live_count(series_set_ended(t->series));
-    if (ended_count > 0 && ended_count + series_set_count(t->series) <= AT_ONCE_SERIES_MAX) {
+    if (ended_count > 0 && ended_count + active_series_count(t->series) <= AT_ONCE_SERIES_MAX) {
         p->count = 0;
-        cold_listing_reserve(&p->batch, ended_count + series_set_count(t->series));
+        cold_listing_reserve(&p->batch, ended_count + active_series_count(t->series));
         search_at_once(s, p, t);
         *left -= p->count < *left ? p->count : *left;
         return true;
@@ -249,7 +251,7 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
         if (!done) {
             return;
         }
-        size_t total = series_set_count(t->series);
+        size_t total = active_series_count(t->series);
         if (!is_urgent && total > SWEEP_TABLE_SMALL &&
             s->found.count - s->table_first < total / EMPTY_SHARE) {
             s->found.count = s->table_first;
@@ -266,16 +268,17 @@ static void search(struct series_sweep *s, struct probe *p, const struct compact
  * must finish before the next checkpoint. */
 static const struct series *find_near(const struct series_set *set, uint64_t id, size_t *at)
 {
-    size_t count = series_set_count(set);
-    for (size_t tries = 0; *at < count && series_set_at(set, *at)->id < id && tries < 2; tries++) {
+    size_t count = active_series_count(set);
+    for (size_t tries = 0; *at < count && active_series_at(set, *at)->id < id && tries < 2;
+         tries++) {
         (*at)++;
     }
-    bool fits = *at <= count && (*at == count || series_set_at(set, *at)->id >= id) &&
-                (*at == 0 || series_set_at(set, *at - 1)->id < id);
+    bool fits = *at <= count && (*at == count || active_series_at(set, *at)->id >= id) &&
+                (*at == 0 || active_series_at(set, *at - 1)->id < id);
     if (!fits) {
-        *at = series_set_position(set, id);
+        *at = active_series_position(set, id);
     }
-    return *at < count && series_set_at(set, *at)->id == id ? series_set_at(set, *at) : NULL;
+    return *at < count && active_series_at(set, *at)->id == id ? active_series_at(set, *at) : NULL;
 }
 
 /* Those series of one table that were found empty, and are ended or woken now. */

@@ -3,6 +3,7 @@
  * memory budget. */
 #include "tsdb/tsdb_series.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/resident_series.h"
@@ -107,12 +108,13 @@ bool tsdb_series_are_near_limit(struct tsdb *db)
                 is_near(tsdb_series_memory(db), tsdb_series_budget(db));
     const struct table *largest =
         is_near(usage.count, limits.table_count_max) ? series_largest_table(v->catalog) : NULL;
-    near |= largest != NULL && is_near(series_set_count(largest->series), limits.table_count_max);
+    near |=
+        largest != NULL && is_near(active_series_count(largest->series), limits.table_count_max);
     /* That leaves out the hidden tables of rewrites, which are closed. */
     for (size_t i = 0; !near && i < catalog_list_count(v->catalog, CATALOG_CLOSED); i++) {
         const struct table *t = catalog_list_at(v->catalog, CATALOG_CLOSED, i);
         near = table_counts_series(t) &&
-               (is_near(series_set_count(t->series), limits.table_count_max) ||
+               (is_near(active_series_count(t->series), limits.table_count_max) ||
                 is_copy_large(db, v, t));
     }
     for (size_t i = 0; !near && i < catalog_database_count(v->catalog); i++) {

@@ -102,11 +102,6 @@ struct tsdb_view *view_of_table(const struct tsdb_view *v, const struct table **
     return v->temporary;
 }
 
-size_t view_series_count(const struct tsdb_view *v, const struct table *t)
-{
-    return series_set_count_at(t->series, v->index);
-}
-
 size_t view_find_memory(const struct tsdb_view *v, const struct series *s,
                         struct view_memory out[VIEW_MEMORY_MAX])
 {

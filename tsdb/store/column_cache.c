@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/codec/block_column.h"
 #include "tsdb/store/stripe.h"
 
@@ -124,8 +125,8 @@ static bool is_small(const struct column_cursor *c, const struct part_block *b)
 
 static bool has_series(const struct table *t, uint64_t id)
 {
-    size_t at = series_set_position(t->series, id);
-    return at < series_set_count(t->series) && series_set_at(t->series, at)->id == id;
+    size_t at = active_series_position(t->series, id);
+    return at < active_series_count(t->series) && active_series_at(t->series, at)->id == id;
 }
 
 static bool list_blocks(struct column_cursor *c, const struct held_stripes *h,

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/sorted.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/series.h"
 
 enum { HAS_ROW_TOMBSTONES = 65536 }; /* flag added to the encoded count */
@@ -303,7 +304,7 @@ enum err_code tombstones_add_expired(struct tombstones *t, const struct table *t
         return code;
     }
     struct hidden expired = {index, INT64_MIN, table->time_floor - 1};
-    struct series_run all = {series_set_ended(set) != NULL ? 1 : series_set_at(set, 0)->id,
+    struct series_run all = {series_set_ended(set) != NULL ? 1 : active_series_at(set, 0)->id,
                              series_set_id_last(set)};
     *after = tombstones_with(t, table->id, &expired, &all, 1);
     return ERR_OK;

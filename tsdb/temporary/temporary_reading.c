@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/store/key_cache.h"
 #include "tsdb/transaction/request_builder.h"
 
@@ -137,8 +138,9 @@ static enum err_code add_table(struct copy *k, struct err *e)
     struct rows rows;
     rows_init(&rows, t, places, count);
     enum err_code code = ERR_OK;
-    for (size_t i = 0, end = view_series_count(k->view, t); i < end && code == ERR_OK; i++) {
-        code = add_series(k, series_set_at(t->series, i), merge, &rows, e);
+    for (size_t i = 0, end = active_series_count_at(t->series, k->view->index);
+         i < end && code == ERR_OK; i++) {
+        code = add_series(k, active_series_at(t->series, i), merge, &rows, e);
     }
     end_request(k);
     rows_deinit(&rows);

@@ -5,6 +5,7 @@
 
 #include "proto/tidemark/v1/data.fields.h"
 #include "testkit/fake_disk_damage.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/series/retire_search.h"
 #include "tsdb/test/fixture_series.h"
@@ -28,7 +29,7 @@ UNUSED_OK static struct table *table_m(struct fixture *f)
 
 UNUSED_OK static size_t count_active(struct fixture *f)
 {
-    return series_set_count(table_m(f)->series);
+    return active_series_count(table_m(f)->series);
 }
 
 UNUSED_OK static size_t count_all(struct fixture *f)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as the series of a recall step for the table d.m of fixture.h, which has one series.
  * A step that is accepted is applied. */
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/state/db.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/transaction/recall_step.h"
@@ -29,7 +30,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct catalog *catalog = f.db->versions.current->catalog;
     const struct table *t = catalog_table(catalog, 0);
     recall_step_begin(&body, t, f.index);
-    buf_put_blob(&body, series_set_at(t->series, 0)->key);
+    buf_put_blob(&body, active_series_at(t->series, 0)->key);
     buf_put(&body, data, size);
     enum err_code code = recall_step_read(&step, catalog, buf_bytes(&body), NULL);
     CHECK(step.batch.row_count <= size);

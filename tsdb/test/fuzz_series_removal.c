@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "ingest/test/line_catalog.h"
 #include "proto/cluster_version.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/series/series_removal.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -20,8 +21,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     struct catalog *rest = series_removal_apply(&(struct version){.catalog = c, .frozen = memory},
                                                 1, bytes_of(data, size));
-    CHECK(rest == NULL || series_set_count(catalog_table(rest, 0)->series) < SERIES);
-    CHECK(series_set_count(catalog_table(c, 0)->series) == SERIES);
+    CHECK(rest == NULL || active_series_count(catalog_table(rest, 0)->series) < SERIES);
+    CHECK(active_series_count(catalog_table(c, 0)->series) == SERIES);
     catalog_unref(rest);
     memory_unref(memory);
     catalog_unref(c);

@@ -7,6 +7,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/codec/decimal.h"
 #include "tsdb/repair/manifest_rebuild.h"
 #include "tsdb/store/part_source.h"
@@ -203,8 +204,9 @@ TEST(bundled_parts, a_single_row_can_be_looked_up)
     struct part_source s = {0};
     rows_init(&rows, t, &(uint32_t){1}, 1);
     for (int64_t time = 0; time < 3 * STEP; time++) {
-        part_source_move(&s, part_at(&f, 0),
-                         &(struct part_range){t->id, series_set_at(t->series, 0)->id, time, time});
+        part_source_move(
+            &s, part_at(&f, 0),
+            &(struct part_range){t->id, active_series_at(t->series, 0)->id, time, time});
         EXPECT_OK(part_source_append_row(&s, &rows, &f.err));
     }
     EXPECT(rows.count == 2 && rows.times[0] == STEP && rows.times[1] == 2 * STEP);

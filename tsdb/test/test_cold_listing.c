@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/series/cold_listing.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/cold/cold_wait.h"
 #include "tsdb/test/fixture_series.h"
 #include "tsdb/test/fixture_tier.h"
@@ -33,13 +34,13 @@ static void expect_unlisted(struct fixture *f, bool can_read)
     const struct table *t = catalog_table(v->version->catalog, 0);
     struct cold_listing l = {0};
     for (size_t i = 0; i < HOST_COUNT; i++) { /* out of order, as ended files have them */
-        cold_listing_add(&l, series_set_at(t->series, i * 7 % HOST_COUNT));
+        cold_listing_add(&l, active_series_at(t->series, i * 7 % HOST_COUNT));
     }
     EXPECT(cold_listing_keep_unlisted(&l, v, t, NULL) == can_read);
     cold_listing_sort(&l);
     REQUIRE_UINT(l.count, can_read ? HOST_COUNT / PERIOD : 0);
     for (size_t i = 0; i < l.count; i++) {
-        EXPECT_UINT(l.items[i].id, series_set_at(t->series, (i * PERIOD) + COOLINGS)->id);
+        EXPECT_UINT(l.items[i].id, active_series_at(t->series, (i * PERIOD) + COOLINGS)->id);
     }
     cold_listing_deinit(&l);
     tsdb_view_unpin(v);

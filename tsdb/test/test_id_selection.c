@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/ended/id_selection_draft.h"
 #include "tsdb/test/fixture_ended.h"
 
 /* Deletes an active series under its id plus 'shift'. */
 static void step_delete_id(struct buf *steps, struct fixture *f, size_t position, uint64_t shift)
 {
-    const struct series *s = series_set_at(table_m(f)->series, position);
+    const struct series *s = active_series_at(table_m(f)->series, position);
     struct id_selection_draft draft = {0};
     struct buf ids = {0};
     struct buf body = {0};

@@ -3,6 +3,7 @@
 
 #include <pthread.h>
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/fixture_series.h"
 #include "tsdb/test/keyed_fixture.h"
 #include "tsdb/view.h"
@@ -91,7 +92,7 @@ TEST(key_indexing, an_old_view_gets_the_rows_of_a_series_that_was_removed)
     commit_keyed(&f, "k", &row, NULL, 1);
     EXPECT_OK(checkpoint(&f, NULL));
     remove_empty_series(&f);
-    EXPECT_UINT(series_set_count(table_named(&f, "k")->series), 1);
+    EXPECT_UINT(active_series_count(table_named(&f, "k")->series), 1);
     EXPECT_UINT(index_now(&f, 0).entry_count, 2);
     (void)run(&old);
     EXPECT_UINT(old.entry_count, 3);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 
 enum { TAG = 3, MANY = 6000 };
 
@@ -14,7 +15,7 @@ static void add(struct series_set *set, const char *tag)
 {
     struct buf key = {0};
     tags_put(&key, TAG, bytes_str(tag));
-    (void)series_set_add(set, series_set_count(set) + 1, 1, buf_bytes(&key), buf_bytes(&key));
+    (void)series_set_add(set, active_series_count(set) + 1, 1, buf_bytes(&key), buf_bytes(&key));
     buf_deinit(&key);
 }
 
@@ -89,7 +90,7 @@ TEST(label_index, the_next_reader_continues_a_stopped_build)
 static void *follow(void *set)
 {
     for (size_t count = 0; count < MANY;) {
-        count = series_set_count(set);
+        count = active_series_count(set);
         if (count_of(label_index_of(set, TAG, true, count, never), "a", "x") < count) {
             return NULL;
         }

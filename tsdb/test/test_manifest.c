@@ -3,6 +3,7 @@
 
 #include "base/crc32c.h"
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/test/fixture.h"
 
@@ -43,7 +44,7 @@ TEST(manifest, holds_all_but_the_rows)
     EXPECT(m.part_count >= 1);
     EXPECT_UINT(m.parts[0].index_until, f.index);
     EXPECT_UINT(catalog_table_count(m.catalog), 1);
-    EXPECT_UINT(series_set_count(catalog_table(m.catalog, 0)->series), 2);
+    EXPECT_UINT(active_series_count(catalog_table(m.catalog, 0)->series), 2);
     EXPECT_UINT(tombstones_count(m.tombstones), 1);
     EXPECT_UINT(m.series_id_next, 3);
     EXPECT_INT(settings_value(m.settings, SETTING_KEY_NODE_REPLACE), 1);

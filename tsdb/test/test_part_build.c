@@ -7,6 +7,7 @@
 #include "base/random.h"
 #include "io/io_posix.h"
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/state/db.h"
 #include "tsdb/store/part_source.h"
 #include "tsdb/test/fixture.h"
@@ -227,7 +228,7 @@ TEST(part_build, rows_in_small_steps_read_like_packed_ones)
         static const uint32_t places[] = {1, 2};
         const struct table *t = catalog_table(both[i]->db->versions.current->catalog, 0);
         rows_init(&rows[i], t, places, 2);
-        part_source_init(&sources[i], *only_part(both[i]), series_set_at(t->series, 0)->id,
+        part_source_init(&sources[i], *only_part(both[i]), active_series_at(t->series, 0)->id,
                          INT64_MIN, INT64_MAX);
     }
     for (size_t block = 0; block < 2; block++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/store/part_summary.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/store/part_source.h"
 #include "tsdb/test/cold_world.h"
 
@@ -19,12 +20,12 @@ TEST(part_summary, it_lists_exactly_the_series_with_rows)
     world_cool(w, INT64_MAX);
     struct part *p = world_part(w);
     const struct series_set *set = catalog_table(w->f.db->versions.current->catalog, 0)->series;
-    REQUIRE_UINT(series_set_count(set), WORLD_SERIES + MORE_SERIES);
+    REQUIRE_UINT(active_series_count(set), WORLD_SERIES + MORE_SERIES);
     struct part_summary *summary = NULL;
     REQUIRE_OK(part_summary_open(p, &summary, NULL));
     uint64_t next = UINT64_MAX;
-    for (size_t i = series_set_count(set); i-- > 0;) {
-        const struct series *s = series_set_at(set, i);
+    for (size_t i = active_series_count(set); i-- > 0;) {
+        const struct series *s = active_series_at(set, i);
         next = s->vgroup == part_info(p)->vgroup ? s->id : next;
         EXPECT_UINT(part_summary_seek(summary, s->id), next);
         EXPECT(part_summary_lists(summary, s->id) == (next == s->id));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/transaction/recall_step.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/recall_fixture.h"
 
 static const struct catalog *catalog_of(const struct fixture *f)
@@ -23,7 +24,7 @@ static enum err_code read_made(struct fixture *f, int64_t from, int64_t until,
         buf_put_u64(&series.rows, (uint64_t)times[i]);
         buf_put_zeros(&series.rows, t->column_count - 1);
     }
-    recall_step_put_series(&body, series_set_at(t->series, 0)->key, &series);
+    recall_step_put_series(&body, active_series_at(t->series, 0)->key, &series);
     enum err_code code = recall_step_read(&step, catalog_of(f), buf_bytes(&body), NULL);
     recall_step_deinit(&step);
     buf_deinit(&body);

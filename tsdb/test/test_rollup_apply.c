@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_apply.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/rollup_fixture.h"
 #include "tsdb/transaction/overlay.h"
 
@@ -39,7 +40,7 @@ TEST(rollup_apply, a_delete_takes_frozen_buckets_and_reaches_the_stacked_view)
     struct buf body = {0};
     put_change(&body, "fine",
                (struct rollup_change){.action = ROLLUP_DELETE, .first = 10, .last = INT64_MAX});
-    rollup_change_put_key(&body, series_set_at(relation(&f, SOURCE_ID)->series, 0)->key);
+    rollup_change_put_key(&body, active_series_at(relation(&f, SOURCE_ID)->series, 0)->key);
     EXPECT_OK(apply_body(&f, COMMAND_ROLLUP, buf_bytes(&body)));
     EXPECT_STR(content(&f, FINE), "a 0 1 1\na 100 1 8\na 200 1 16\nb 20 1 4\n");
     (void)refresh(&f);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_compute.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/rollup_fixture.h"
 
 TEST(rollup_compute, a_long_series_is_computed_in_runs_of_whole_buckets)
@@ -10,7 +11,7 @@ TEST(rollup_compute, a_long_series_is_computed_in_runs_of_whole_buckets)
     put_many(&f, "a", ROWS, STEP);
     struct tsdb_view *v = tsdb_view_pin(f.db);
     struct rollup_compute *c = rollup_compute_open(v, relation(&f, FINE), 0, NULL);
-    const struct series *s = series_set_at(relation(&f, SOURCE_ID)->series, 0);
+    const struct series *s = active_series_at(relation(&f, SOURCE_ID)->series, 0);
     uint64_t rows = 0;
     size_t buckets = 0;
     size_t runs = 0;

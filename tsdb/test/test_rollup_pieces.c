@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_pieces.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/rollup_fixture.h"
 
 TEST(rollup_pieces, each_time_comes_from_the_widest_clean_bucket_or_from_the_rows)
@@ -23,7 +24,7 @@ TEST(rollup_pieces, each_time_comes_from_the_widest_clean_bucket_or_from_the_row
     plan.levels[1] = (struct rollup_level){relation(&f, FINE), state_of(&f, FINE), INT64_MIN, 300};
     struct rollup_pieces p;
     rollup_pieces_init(&p, &plan);
-    rollup_pieces_divide(&p, series_set_at(relation(&f, SOURCE_ID)->series, 0)->id, 85, 400);
+    rollup_pieces_divide(&p, active_series_at(relation(&f, SOURCE_ID)->series, 0)->id, 85, 400);
     REQUIRE(p.count == sizeof wanted / sizeof wanted[0]);
     EXPECT(memcmp(p.items, wanted, sizeof wanted) == 0);
     rollup_pieces_deinit(&p);

@@ -2,6 +2,7 @@
 #include "tsdb/rollup/rollup_state.h"
 
 #include "proto/tidemark/log/v1/log.fields.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/series/series_removal.h"
 #include "tsdb/test/rollup_fixture.h"
 
@@ -39,7 +40,7 @@ static void list_newest_as_empty(struct fixture *f, uint64_t table_id)
     const struct series_set *set = relation(f, table_id)->series;
     struct buf list = {0};
     struct buf body = {0};
-    const uint64_t id = series_set_at(set, series_set_count(set) - 1)->id;
+    const uint64_t id = active_series_at(set, active_series_count(set) - 1)->id;
     buf_put_varint(&list, f->index);
     series_removal_put_table(&list, table_id, &id, 1, 1000);
     wire_put_bytes(&body, PB_CHECKPOINT_EMPTY_SERIES, buf_bytes(&list));
@@ -61,7 +62,7 @@ TEST(rollup_state, a_series_without_rows_stays_as_long_as_its_twins)
     list_newest_as_empty(&f, COARSE);
     list_newest_as_empty(&f, SOURCE_ID);
     restart(&f);
-    EXPECT_UINT(series_set_count(relation(&f, SOURCE_ID)->series), 1);
+    EXPECT_UINT(active_series_count(relation(&f, SOURCE_ID)->series), 1);
     EXPECT_STR(content(&f, COARSE), "a 0 2 3\na 100 1 8\na 200 1 16\n");
     fixture_close(&f);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_stored.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/rollup_fixture.h"
 
 enum { BUCKET_COUNT = 3, LARGE_SIZE = (2 * LIMIT_STRING_SIZE_MAX) + 1 };
@@ -38,7 +39,7 @@ static void expect_stored(struct fixture *f, const struct fixed_engine *engine)
     struct tsdb_view *v = tsdb_view_pin(f->db);
     struct rollup_stored *r = rollup_stored_open(v, relation(f, FINE));
     struct rollup_bucket found;
-    rollup_stored_begin(r, series_set_at(relation(f, SOURCE_ID)->series, 0)->id, 0, 100);
+    rollup_stored_begin(r, active_series_at(relation(f, SOURCE_ID)->series, 0)->id, 0, 100);
     for (size_t i = 0; i < BUCKET_COUNT; i++) {
         REQUIRE_OK(rollup_stored_next(r, &found, &f->err));
         REQUIRE(found.row_count == 1 && found.start == engine->buckets[i].start);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/rollup/rollup_window.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/rollup_fixture.h"
 
 TEST(rollup_window, it_ends_with_a_bucket_when_the_series_has_many)
@@ -9,7 +10,7 @@ TEST(rollup_window, it_ends_with_a_bucket_when_the_series_has_many)
     put_many(&f, "a", 3000, FINE_WIDTH);
     struct tsdb_view *v = tsdb_view_pin(f.db);
     struct rollup_window *w = rollup_window_open(v, relation(&f, FINE), 0);
-    const struct series *s = series_set_at(relation(&f, SOURCE_ID)->series, 0);
+    const struct series *s = active_series_at(relation(&f, SOURCE_ID)->series, 0);
     int64_t until = INT64_MAX;
     bool has_data = false;
     EXPECT_OK(rollup_window_narrow(w, s, 30000, &until, &has_data, &f.err));

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/transaction/row_compare.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/fixture_steps.h"
 
 static struct compared_side side_of(const struct tsdb_view *v)
 {
-    return (struct compared_side){v,
-                                  series_set_at(catalog_table(v->version->catalog, 0)->series, 0)};
+    return (struct compared_side){
+        v, active_series_at(catalog_table(v->version->catalog, 0)->series, 0)};
 }
 
 static bool has_changed(struct fixture *f, const struct tsdb_view *before, int64_t time)

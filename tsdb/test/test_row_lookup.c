@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/query/row_lookup.h"
 #include "tsdb/test/fixture.h"
 #include "tsdb/view.h"
@@ -29,7 +30,7 @@ TEST(row_lookup, finds_exactly_the_rows_of_the_view_across_blocks_and_memory)
     struct tsdb_view *v = tsdb_view_pin(f.db);
     EXPECT_OK(put(&f, "a 1 -", "3 3 - - -\n"));
     const struct table *t = catalog_table(v->version->catalog, 0);
-    struct bytes key = series_set_at(t->series, 0)->key;
+    struct bytes key = active_series_at(t->series, 0)->key;
     struct row_lookup *l = row_lookup_open(v, t, true);
     struct found_row found;
     for (int64_t time = 0; time <= TIME_END; time += 3) {

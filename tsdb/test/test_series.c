@@ -5,6 +5,7 @@
 
 #include "base/mem.h"
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/tag_index.h"
 
 static struct bytes key_of(struct buf *b, unsigned i)
@@ -29,12 +30,12 @@ TEST(series, are_found_by_key_and_listed_by_id)
         EXPECT(s->vgroup == series_vgroup(series_key_hash(key)));
         EXPECT(s->key.data != key.data);
     }
-    EXPECT_UINT(series_set_count(set), 1000);
+    EXPECT_UINT(active_series_count(set), 1000);
     for (unsigned i = 0; i < 1000; i++) {
         struct bytes key = key_of(&b, i);
         const struct series *s = series_set_find(set, series_key_hash(key), key);
         REQUIRE(s != NULL);
-        EXPECT(series_set_at(set, i) == s);
+        EXPECT(active_series_at(set, i) == s);
         EXPECT(bytes_equal(s->key, key));
     }
     struct bytes unknown = key_of(&b, 1000);
@@ -131,7 +132,7 @@ static struct bytes tags_of(struct buf *b, const char *host, const char *state)
 /* As of 'index', with repeats and what had it at another time. */
 static unsigned count_tagged(const struct series_set *set, uint64_t index, const char *state)
 {
-    return (unsigned)series_set_tagged(set, index, 2, bytes_str(state)).count;
+    return (unsigned)active_series_tagged(set, index, 2, bytes_str(state)).count;
 }
 
 /* A reader of the state before has the old index; whoever comes later finds what the entry that
@@ -180,11 +181,11 @@ TEST(series, a_set_without_some_series_shares_the_others_with_the_old_set)
     (void)series_set_add(set, 9, 3, tags_of(&key, "c", NULL), tags_of(&tags, "c", "up"));
     mem_free(series_set_tags(set, b, 4, tags_of(&tags, "b", "down")));
     struct series_set *rest = series_set_without(set, (const size_t[]){0, 2}, 2);
-    EXPECT_UINT(series_set_count(set), 3);
-    EXPECT_UINT(series_set_position(set, 6), 2);
-    EXPECT_UINT(series_set_count_at(set, 2), 2);
+    EXPECT_UINT(active_series_count(set), 3);
+    EXPECT_UINT(active_series_position(set, 6), 2);
+    EXPECT_UINT(active_series_count_at(set, 2), 2);
     series_set_unref(set);
-    REQUIRE(series_set_count(rest) == 1);
+    REQUIRE(active_series_count(rest) == 1);
     EXPECT(series_set_find(rest, b->hash, b->key) == b);
     EXPECT(series_set_find(rest, series_key_hash(buf_bytes(&key)), buf_bytes(&key)) == NULL);
     EXPECT_UINT(count_tagged(rest, 4, "up"), 0);

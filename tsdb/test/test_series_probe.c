@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/metrics/series_probe.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/fixture.h"
 #include "tsdb/view.h"
 
@@ -22,7 +23,7 @@ static bool finds(struct tsdb_view *v, int64_t floor, int64_t from, int64_t unti
     struct table expiring = *t;
     expiring.time_floor = floor;
     struct series_probe *p = series_probe_open(v, &expiring, from, until);
-    bool found = series_probe_finds(p, series_set_at(t->series, 0));
+    bool found = series_probe_finds(p, active_series_at(t->series, 0));
     series_probe_close(p);
     tsdb_view_unpin(v);
     return found;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_reader.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/test/fixture_steps.h"
 #include "tsdb/test/request_reader.h"
@@ -23,7 +24,7 @@ static const char *read_text(struct fixture *f, int comparison, const char *valu
     EXPECT_UINT(r.read_count, 2);
     rows_init(&rows, r.table, r.positions, r.read_count);
     struct series_reader *reader = series_reader_new(v, &r);
-    series_reader_begin(reader, series_set_at(r.table->series, 0));
+    series_reader_begin(reader, active_series_at(r.table->series, 0));
     uint64_t work = series_reader_work(reader);
     size_t at = 0;
     text[0] = '\0';
@@ -116,7 +117,7 @@ TEST(series_reader, the_newest_row_is_looked_for_in_longer_and_longer_steps)
     REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f.err));
     rows_init(&rows, r.table, r.positions, r.read_count);
     struct series_reader *reader = series_reader_new(v, &r);
-    series_reader_begin(reader, series_set_at(r.table->series, 0));
+    series_reader_begin(reader, active_series_at(r.table->series, 0));
     for (bool done = false; !done;) {
         EXPECT_OK(series_reader_next(reader, &rows, 1, &done, &f.err));
     }
@@ -124,7 +125,7 @@ TEST(series_reader, the_newest_row_is_looked_for_in_longer_and_longer_steps)
     EXPECT(series_reader_work(reader) >= ROWS);
     EXPECT(series_reader_work(reader) < 2UL * ROWS);
     /* One that is ages away from the others is no reason to read all of them. */
-    series_reader_begin(reader, series_set_at(r.table->series, 1));
+    series_reader_begin(reader, active_series_at(r.table->series, 1));
     uint64_t before = series_reader_work(reader);
     rows_clear(&rows);
     for (bool done = false; !done;) {
@@ -204,7 +205,7 @@ TEST(series_reader, a_count_decodes_only_the_blocks_that_the_threshold_divides)
     REQUIRE_OK(scan_request_read(&r, v->version->catalog, buf_bytes(&b), &f.err));
     CHECK(r.table != NULL);
     struct series_reader *reader = series_reader_new(v, &r);
-    series_reader_begin(reader, series_set_at(r.table->series, 0));
+    series_reader_begin(reader, active_series_at(r.table->series, 0));
     /* The time range cuts the first block. A block's head is 512 of work, and a row is 1. */
     static const uint64_t steps[][2] = {{0, 100}, {0, 512}, {50, 612}, {100, 512}, {0, 0}};
     for (size_t i = 0; i < 5; i++) {
@@ -356,7 +357,7 @@ static struct point_read read_point(struct fixture *f, int64_t time, size_t row_
     rows_init(&rows, r.table, r.positions, r.read_count);
     struct series_reader *reader = series_reader_new(v, &r);
     uint64_t before = fake_disk_calls_of(f->disk, FAKE_DISK_READ);
-    series_reader_begin(reader, series_set_at(r.table->series, 0));
+    series_reader_begin(reader, active_series_at(r.table->series, 0));
     for (bool done = false; !done;) {
         REQUIRE_OK(series_reader_next(reader, &rows, 10, &done, &f->err));
     }

@@ -4,6 +4,7 @@
 #include <pthread.h>
 
 #include "base/random.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/tag_index.h"
 #include "tsdb/test/fixture.h"
 #include "tsdb/test/request_reader.h"
@@ -54,10 +55,10 @@ static enum err_code compare(struct tsdb_view *v, struct bytes request, struct f
         return code;
     }
     r.index = v->index;
-    series_search_init(&x, v, &r);
+    series_search_init_active(&x, v, &r);
     *out = (struct found){.looked_at = x.end};
-    for (size_t i = 0; i < view_series_count(v, r.table); i++) {
-        const struct series *s = series_set_at(r.table->series, i);
+    for (size_t i = 0; i < active_series_count_at(r.table->series, v->index); i++) {
+        const struct series *s = active_series_at(r.table->series, i);
         if (scan_request_matches(&r, s)) {
             out->count++;
             out->missed += series_search_next(&x) == s ? 0 : 1;
@@ -211,7 +212,7 @@ static size_t count_listed(struct fixture *f)
     for (int i = 0; i < STATES; i++) {
         char state[8];
         (void)snprintf(state, sizeof state, "s%d", i);
-        count += series_set_tagged(t->series, v->index, t->tags[3].id, bytes_str(state)).count;
+        count += active_series_tagged(t->series, v->index, t->tags[3].id, bytes_str(state)).count;
     }
     tsdb_view_unpin(v);
     return count;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/series_span.h"
 
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/fixture.h"
 
 static struct tsdb_view *view;
@@ -14,7 +15,7 @@ static struct table *table_of(struct fixture *f)
 
 static const struct series *series_of(struct fixture *f, size_t i)
 {
-    return series_set_at(table_of(f)->series, i);
+    return active_series_at(table_of(f)->series, i);
 }
 
 /* Adds the first series from 'first' on, as a scan of [from, until] asks for them. */
@@ -25,7 +26,7 @@ static uint64_t add(struct fixture *f, struct series_span *x, size_t first, size
     const struct scan_request r = {.table = t, .from = from, .until = until};
     const struct series **series = mem_array(count, sizeof *series);
     for (size_t i = 0; i < count; i++) {
-        series[i] = series_set_at(t->series, first + i);
+        series[i] = active_series_at(t->series, first + i);
     }
     uint64_t looked = series_span_add(x, view, &r, series, count);
     mem_free(series);

@@ -2,6 +2,7 @@
 #include "tsdb/apply/tag_change.h"
 
 #include "testkit/test.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/test/fixture.h"
 
 static struct fixture with_rows(void)
@@ -100,7 +101,7 @@ TEST(tag_change, what_a_reader_keeps_of_old_tags_is_counted)
     enum { CHANGES = 1000 };
     struct fixture f = with_rows();
     const struct table *t = catalog_table(f.db->versions.current->catalog, 0);
-    size_t size = series_tags(series_set_at(t->series, 0), UINT64_MAX).size;
+    size_t size = series_tags(active_series_at(t->series, 0), UINT64_MAX).size;
     struct tsdb_view *old = tsdb_view_pin(f.db);
     EXPECT_UINT(tsdb_retained_size(f.db), 0);
     toggle(&f, CHANGES);

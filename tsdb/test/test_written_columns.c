@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "proto/cluster_version.h"
 #include "proto/write_builder.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/state/db.h"
 #include "tsdb/test/fixture.h"
 
@@ -141,7 +142,7 @@ TEST(written_columns, only_cluster_version_5_admits_more_rows)
     EXPECT_OK(write_rows(&f, w));
     const struct version *v = f.db->versions.current;
     const struct table *t = catalog_table(v->catalog, 1);
-    const struct series *s = series_set_at(t->series, 0);
+    const struct series *s = active_series_at(t->series, 0);
     struct written_columns written = {0};
     uint32_t *places = mem_array(t->column_count, sizeof *places);
     written_columns_add(&written, t, memtable_find(v->active->tables[s->vgroup], s));

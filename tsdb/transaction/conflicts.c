@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/resident_series.h"
 #include "tsdb/checkpoint/checkpoint.h"
 #include "tsdb/ended/loaded_series.h"
@@ -251,7 +252,7 @@ static enum err_code check_ended_ids(struct search *s, const struct series_step 
 /* The woken series follow the first 'active' ones. */
 static const struct series *series_in_memory(const struct series_set *set, size_t active, size_t i)
 {
-    return i < active ? series_set_at(set, i) : series_set_woken(set, i - active)->series;
+    return i < active ? active_series_at(set, i) : series_set_woken(set, i - active)->series;
 }
 
 /* A series whose rows were all deleted may be gone from 'set', which is that of the later state. */
@@ -285,7 +286,7 @@ static enum err_code check_all_series(struct search *s, const struct series_step
     const struct series_set *set =
         s->now != NULL ? view_series_set(s->now, change->table) : change->table->series;
     const struct ended_set *ended = series_set_ended(set);
-    size_t active = series_set_count(set);
+    size_t active = active_series_count(set);
     size_t count = active + series_set_woken_count(set, s->index);
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {

@@ -7,6 +7,7 @@
 #include "base/index_map.h"
 #include "base/mem.h"
 #include "proto/rollup_change.h"
+#include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/ended/ended_scan.h"
 #include "tsdb/rollup/rollup_hooks.h"
@@ -195,7 +196,8 @@ static bool lacks_series(const struct overlay *o, const struct tsdb_view *snapsh
         const struct table *t = catalog_table(own, i);
         const struct table *shared = catalog_version(o->shared, t);
         if (shared != NULL && shared->series != t->series &&
-            (view_series_count(snapshot, shared) != view_series_count(o->snapshot, shared) ||
+            (active_series_count_at(shared->series, snapshot->index) !=
+                 active_series_count_at(shared->series, o->snapshot->index) ||
              series_set_woken_count(shared->series, snapshot->index) !=
                  series_set_woken_count(shared->series, o->snapshot->index))) {
             return true;
@@ -272,9 +274,9 @@ static struct series_set *private_series(struct overlay *o, const struct table *
         return current->series;
     }
     struct series_set *set = series_set_new_like(current->series);
-    size_t count = view_series_count(&o->view, current);
+    size_t count = active_series_count_at(current->series, o->view.index);
     for (size_t i = 0; i < count; i++) {
-        const struct series *s = series_set_at(current->series, i);
+        const struct series *s = active_series_at(current->series, i);
         (void)add_series(o, set, s->id, s->key, series_tags(s, o->view.index));
     }
     if (series_set_ended(current->series) != NULL) {

@@ -392,7 +392,7 @@ static void change_keyed(struct sql_fixture *f, struct random *r)
             row->values[i] = random_chance(r, 1, 4) ? (int64_t)random_below(r, 30) : row->values[i];
             row->values[i] = random_chance(r, 1, 50) ? KEYED_NULL : row->values[i];
         }
-        bool is_empty = series_set_count(table_named(&f->store, "k")->series) == 0;
+        bool is_empty = series_set_total(table_named(&f->store, "k")->series) == 0;
         count += is_empty || random_chance(r, 1, share) ? 1 : 0;
     }
     bool inserts = count == ROW_COUNT;
