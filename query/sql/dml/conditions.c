@@ -91,6 +91,25 @@ static struct sql_node *make_bound(struct sql_arena *a, const char *comparison,
     return sql_make_node(a, SQL_NODE_OPERATOR, comparison, time, value);
 }
 
+/* Adds a comparison or a BETWEEN to out->starts, out->upper_bounds or both. 'is_left': the time is its
+ * first operand. Returns the upper bound, or NULL. */
+static struct sql_node *add_bounds(struct sql_arena *a, struct sql_node *node, bool is_left,
+                                   struct sql_condition_parts *out)
+{
+    bool is_between = node->kind == SQL_NODE_BETWEEN;
+    if (is_between || node->text[0] == '=') {
+        struct sql_node *time = node->args.items[is_left ? 0 : 1];
+        struct sql_node *low = node->args.items[is_left ? 1 : 0];
+        sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));
+        node = make_bound(a, "<=", time, is_between ? node->args.items[2] : low);
+    } else if ((node->text[0] == '<') != is_left) {
+        sql_list_add(a, &out->starts, node);
+        return NULL;
+    }
+    sql_list_add(a, &out->upper_bounds, node);
+    return node;
+}
+
 /* Adds a condition that reads only the time column to out->starts, out->ends or both. Returns
  * whether it is only an upper bound. */
 static bool sort_time_condition(const struct sql_changed_table *t, struct sql_node *node,
@@ -103,22 +122,18 @@ static bool sort_time_condition(const struct sql_changed_table *t, struct sql_no
     out->is_range &= has_range;
     if (!has_range || (is_between && (node->is_symmetric || !is_left))) {
         out->has_odd_times = true;
+        sql_list_add(a, &out->inexact, node);
         sql_list_add(a, &out->ends, node);
         return false;
     }
-    if (is_between || node->text[0] == '=') {
-        /* Deleting one exact time, even the oldest, is a correction and not a purge of old rows. */
-        out->is_of_time &= is_between;
-        struct sql_node *time = node->args.items[is_left ? 0 : 1];
-        struct sql_node *low = node->args.items[is_left ? 1 : 0];
-        sql_list_add(a, &out->starts, make_bound(a, ">=", time, low));
-        sql_list_add(a, &out->ends,
-                     make_bound(a, "<=", time, is_between ? node->args.items[2] : low));
-        return false;
+    /* Deleting one exact time, even the oldest, is a correction and not a purge of old rows. */
+    out->is_of_time &= is_between || node->text[0] != '=';
+    uint32_t start_count = out->starts.count;
+    struct sql_node *end = add_bounds(a, node, is_left, out);
+    if (end != NULL) {
+        sql_list_add(a, &out->ends, end);
     }
-    bool is_end = (node->text[0] == '<') == is_left;
-    sql_list_add(a, is_end ? &out->ends : &out->starts, node);
-    return is_end;
+    return out->starts.count == start_count;
 }
 
 static void sort_condition(const struct sql_changed_table *t, struct sql_node *node,
@@ -137,6 +152,7 @@ static void sort_condition(const struct sql_changed_table *t, struct sql_node *n
     } else {
         out->has_others = true;
         out->is_range = false;
+        sql_list_add(t->binding->arena, &out->inexact, node);
     }
 }
 
@@ -151,4 +167,86 @@ struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t
     out.is_of_time &= out.ends.count > 0 && !out.has_others;
     out.is_prefix &= out.is_of_time;
     return out;
+}
+
+/* --- what an inexact condition implies --- */
+
+enum { BRANCHES_MAX = 64 }; /* each branch is bound several times */
+
+/* Whether a value that reads only the time never falls as the time rises. */
+static bool is_rounded_time(const struct sql_changed_table *t, const struct sql_node *node)
+{
+    bool rounds = node->kind == SQL_NODE_CAST
+                      ? node->type->type == SQL_DATE
+                      : node->kind == SQL_NODE_CALL && node->args.count == 2 &&
+                            (strcmp(node->text, "date_trunc") == 0 ||
+                             strcmp(node->text, "time_bucket") == 0) &&
+                            reads_only(t, node->args.items[0], NO_COLUMN);
+    return rounds &&
+           ((struct sql_node *)node->args.items[node->args.count - 1])->kind == SQL_NODE_NAME;
+}
+
+static bool bounds_rounded_time(const struct sql_changed_table *t, struct sql_node *node)
+{
+    bool bounds =
+        (is_comparison(node) || (node->kind == SQL_NODE_BETWEEN && !node->is_symmetric)) &&
+        is_rounded_time(t, node->args.items[0]) && reads_only(t, node, THE_TIME);
+    for (uint32_t i = 1; bounds && i < node->args.count; i++) {
+        bounds = reads_only(t, node->args.items[i], NO_COLUMN);
+    }
+    return bounds;
+}
+
+/* Returns the alternatives of an OR, or of an IN on the time. Any other condition has none. */
+static struct sql_list branches_of(const struct sql_changed_table *t, struct sql_node *node)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list branches = {0};
+    if (node->args.count > BRANCHES_MAX) {
+        return branches;
+    }
+    bool lists_times = node->kind == SQL_NODE_IN && reads_only(t, node, THE_TIME);
+    for (uint32_t i = 1; lists_times && i < node->args.count; i++) {
+        sql_list_add(a, &branches, make_bound(a, "=", node->args.items[0], node->args.items[i]));
+    }
+    return node->kind == SQL_NODE_OR ? node->args : branches;
+}
+
+/* If every branch has a lower bound, one of those holds. The same goes for the other two lists. */
+static void add_alternatives(const struct sql_changed_table *t, struct sql_list branches,
+                             struct sql_condition_parts *out)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list *const implied[] = {&out->of_tags, &out->starts, &out->upper_bounds};
+    struct sql_list found[SQL_COUNT(implied)] = {{0}};
+    for (uint32_t i = 0; i < branches.count; i++) {
+        struct sql_condition_parts branch = sql_sort_conditions(t, branches.items[i]);
+        sql_add_implied_conditions(t, &branch);
+        const struct sql_list own[] = {branch.of_tags, branch.starts, branch.upper_bounds};
+        for (size_t k = 0; k < SQL_COUNT(own); k++) {
+            if (own[k].count > 0) {
+                sql_list_add(a, &found[k], sql_make_and(a, own[k]));
+            }
+        }
+    }
+    for (size_t k = 0; k < SQL_COUNT(implied); k++) {
+        if (branches.count > 0 && found[k].count == branches.count) {
+            struct sql_node *any = sql_make_node(a, SQL_NODE_OR, NULL, NULL, NULL);
+            any->args = found[k];
+            sql_list_add(a, implied[k], branches.count > 1 ? any : found[k].items[0]);
+        }
+    }
+}
+
+void sql_add_implied_conditions(const struct sql_changed_table *t,
+                                struct sql_condition_parts *parts)
+{
+    for (uint32_t i = 0; i < parts->inexact.count; i++) {
+        struct sql_node *node = parts->inexact.items[i];
+        if (bounds_rounded_time(t, node)) {
+            (void)add_bounds(t->binding->arena, node, true, parts);
+        } else {
+            add_alternatives(t, branches_of(t, node), parts);
+        }
+    }
 }

@@ -65,20 +65,25 @@ struct sql_condition_parts {
     struct sql_list starts;  /* lower bounds of the time */
     /* Upper bounds of the time, and any other condition that reads only the time. */
     struct sql_list ends;
-    bool has_others;     /* some conditions fit none of the lists */
-    bool selects_series; /* a condition of 'of_tags' reads a tag */
-    bool has_odd_times;  /* a condition of 'ends' is no upper bound */
-    bool is_range;       /* the conditions select some series in one range of times */
-    bool is_of_time;     /* all conditions read only the time, and 'ends' is not empty */
+    struct sql_list upper_bounds; /* the plain ones among 'ends' */
+    struct sql_list inexact;      /* the conditions that are neither of tags nor bounds */
+    bool has_others;              /* some conditions read neither only tags nor only the time */
+    bool selects_series;          /* a condition of 'of_tags' reads a tag */
+    bool has_odd_times;           /* a condition of 'ends' is no upper bound */
+    bool is_range;                /* the conditions select some series in one range of times */
+    bool is_of_time;              /* all conditions read only the time, and 'ends' is not empty */
     /* is_of_time holds, and the conditions' form shows that they select all rows before some
      * time. */
     bool is_prefix;
 };
 
-/* For the next two functions, the statement must already have been bound once, so that all
+/* For the functions of this section, the statement must already have been bound once, so that all
  * parameters have types. */
 struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t,
                                                struct sql_node *where);
+/* Adds what the inexact conditions imply to of_tags, starts and upper_bounds. */
+void sql_add_implied_conditions(const struct sql_changed_table *t,
+                                struct sql_condition_parts *parts);
 /* Whether 'value' reads only tags of the target table. It may also read the tables of FROM or
  * USING. */
 bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value);

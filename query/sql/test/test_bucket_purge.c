@@ -32,7 +32,7 @@ TEST(bucket_purge, r14_a_purge_is_known_by_its_effect)
         /* These leave older rows, or read more than the time. */
         {"DELETE FROM r WHERE ts::date = '2023-08-01'", "DELETE 4" WARNED},
         {"DELETE FROM r WHERE ts >= '2023-08-03' AND ts < '2023-08-04'", "DELETE 4" WARNED},
-        {"DELETE FROM r WHERE v = 2 AND ts < clock_timestamp()", "DELETE 0"},
+        {"DELETE FROM r WHERE v = 2 AND ts < clock_timestamp()", "DELETE 0" WARNED},
         {TOTAL("days"), "728"},
     };
     for (int i = 0; i < 4; i++) {

@@ -12,7 +12,7 @@ TEST(frozen_reports, a_delete_warns_if_it_selects_frozen_buckets_of_a_series)
         {"DELETE FROM r WHERE k = 'a' AND ts >= '2023-12-31'", "DELETE 4"},
         {"DELETE FROM r WHERE ts = '2023-12-30'", "DELETE 1"},
         {"DELETE FROM r WHERE '2023-06-01' > ts", "DELETE 0"},
-        {"DELETE FROM r WHERE v = 99", "DELETE 0"},
+        {"DELETE FROM r WHERE v = 99", "DELETE 0" WARNED},
         {"DELETE FROM r WHERE k = 'old' AND ts < '2023-08-01'", "DELETE 0"},
         {"DELETE FROM r x WHERE upper(x.k) = 'OLD'", "DELETE 0" WARNED},
         {"DELETE FROM r WHERE k IN (SELECT 'old')", "DELETE 0" WARNED},

@@ -30,3 +30,28 @@ TEST(frozen_selection, any_lower_bound_makes_a_delete_by_tags_remove_history)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, an_inexact_delete_warns_if_it_may_reach_history)
+{
+    static const char *const cases[][2] = {
+        {"DELETE FROM r WHERE v = 1000", "DELETE 0" WARNED},
+        {"DELETE FROM r WHERE v = 1000 AND ts > '2023-12-05'", "DELETE 0"},
+        {"DELETE FROM r WHERE (k = 'b' AND ts > '2023-07-01') OR (k = 'c' AND ts > now())",
+         "DELETE 0" WARNED},
+        {"DELETE FROM r WHERE (k = 'b' AND ts > '2023-12-05') OR (k = 'c' AND ts > now())",
+         "DELETE 0"},
+        {"DELETE FROM r WHERE (k = 'c' AND v = 1) OR (k = 'd' AND v = 2)", "DELETE 0"},
+        {"DELETE FROM r WHERE k = 'c' OR v = 1000", "DELETE 0" WARNED},
+        {"DELETE FROM r WHERE ts::date = '2023-08-09'", "DELETE 0" WARNED},
+        {"DELETE FROM r WHERE ts::date = '2024-08-09'", "DELETE 0"},
+        {"DELETE FROM r WHERE ts::date < '2023-08-09'", "DELETE 0"},
+        {"DELETE FROM r WHERE ts IN ('2023-08-09', '2024-08-09')", "DELETE 0" WARNED},
+        {"DELETE FROM r WHERE ts IN ('2024-08-08', '2024-08-09')", "DELETE 0"},
+        {"DELETE FROM r WHERE extract(month FROM ts) = 8", "DELETE 0" WARNED},
+        {SUMS("k"), "a|736\nb|1000"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}

@@ -62,13 +62,10 @@ static bool delete_history(struct sql_execution *x, const struct sql_frozen_sele
 void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
                                 bool is_purge)
 {
-    /* With conditions on value columns, it is unknown whether expired rows would have matched. So
-     * warn only if some row was deleted. */
-    if (r->has_others && x->row_count == 0) {
-        return;
-    }
     struct delete_shape shape = r->shape;
-    shape.is_purge = is_purge;
+    /* Without rows, only the condition tells a purge from a delete of some expired day. */
+    shape.is_purge =
+        is_purge && (x->row_count > 0 || !shape.is_inexact || sql_frozen_takes_oldest(x, r));
     bool is_removed = r->removes_history && !sql_failed(x->context) && delete_history(x, r);
     if (x->row_count > 0) {
         sql_report_cut_buckets(x, r, is_purge);

@@ -54,10 +54,13 @@ sql_frozen_selection_bind(const struct sql_changed_table *t,
                                      .is_inexact = parts->has_others || parts->has_odd_times};
     r->removes_history =
         table_has_history(t->table) && delete_rule_fate(r->shape, HOLDER_HISTORY) == FATE_REMOVE;
-    r->starts = bind_test(t, parts->starts);
-    r->of_tags = bind_test(t, parts->of_tags);
-    r->ends = bind_test(t, parts->ends);
-    r->candidates = bind_test_on(t, t->from, parts->of_tags);
+    struct sql_condition_parts implied = *parts;
+    sql_add_implied_conditions(t, &implied);
+    r->starts = bind_test(t, implied.starts);
+    r->of_tags = bind_test(t, implied.of_tags);
+    r->upper_bounds = bind_test(t, implied.upper_bounds);
+    r->ends = parts->has_odd_times ? bind_test(t, parts->ends) : r->upper_bounds;
+    r->candidates = bind_test_on(t, t->from, implied.of_tags);
     return r;
 }
 
@@ -242,6 +245,11 @@ bool sql_frozen_selects_buckets(struct sql_execution *x, const struct sql_frozen
     return found || w.failure.code != ERR_OK;
 }
 
+bool sql_frozen_takes_oldest(struct sql_execution *x, const struct sql_frozen_selection *r)
+{
+    return sql_frozen_holds_at(x, r, r->ends, sql_first_stored_time(r->table, -SQL_TIME_EXACT));
+}
+
 bool sql_frozen_reaches(struct sql_execution *x, const struct sql_frozen_selection *r,
                         const struct table *view)
 {
@@ -253,7 +261,7 @@ bool sql_frozen_reaches(struct sql_execution *x, const struct sql_frozen_selecti
     const struct scan_request frozen = {.table = view->store,
                                         .from = view_buckets_round_up(&buckets, view->time_floor),
                                         .until = end - 1};
-    return frozen.from < end && sql_frozen_selects_buckets(x, r, &frozen, r->ends);
+    return frozen.from < end && sql_frozen_selects_buckets(x, r, &frozen, r->upper_bounds);
 }
 
 /* --- an exact selection --- */

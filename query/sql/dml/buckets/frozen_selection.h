@@ -21,7 +21,8 @@ struct sql_frozen_selection {
     bool removes_history;
     /* Each of these returns the supplied rows that pass its part of the conditions. */
     const struct sql_query *starts;
-    const struct sql_query *ends;
+    const struct sql_query *upper_bounds;
+    const struct sql_query *ends; /* also the conditions on the time that are no bounds */
     const struct sql_query *of_tags;
     const struct sql_query *candidates; /* 'of_tags' on the table itself; only its filters run */
 };
@@ -40,6 +41,8 @@ bool sql_frozen_holds_at(struct sql_execution *x, const struct sql_frozen_select
 bool sql_frozen_selects_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
                                 const struct scan_request *frozen,
                                 const struct sql_query *of_times);
+/* Whether the conditions in 'ends' hold at the earliest of all times. */
+bool sql_frozen_takes_oldest(struct sql_execution *x, const struct sql_frozen_selection *r);
 /* Whether the statement may select rows of frozen buckets of the view. */
 bool sql_frozen_reaches(struct sql_execution *x, const struct sql_frozen_selection *r,
                         const struct table *view);
