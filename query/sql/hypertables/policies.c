@@ -257,8 +257,7 @@ static void drop_times(struct sql_execution *x, const struct table *t,
     int64_t last = call->last;
     struct delete_shape shape =
         delete_shape_of(DELETE_BY_DROP_CHUNKS, false, (struct time_range){call->first, last});
-    if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL && !table_has_history(t) &&
-        !table_is_history(t)) {
+    if (sql_dependent_rollup(x->context->catalog, t, NULL) == NULL && !table_has_history(t)) {
         if (delete_times(x, t, call->first, last)) {
             sql_notify(x, "drop_chunks() deletes %s",
                        table_is_rollup(t)
@@ -285,6 +284,14 @@ static bool drop_chunks(struct sql_call *call)
     call->done = true;
     if (t == NULL || !refuse_argument(call, CREATED_BEFORE, NO_CREATION) ||
         !refuse_argument(call, CREATED_AFTER, NO_CREATION)) {
+        return false;
+    }
+    if (table_is_history(t)) {
+        sql_fail(call->context, SQLSTATE_WRONG_OBJECT_TYPE,
+                 "drop_chunks() cannot take \"%s\", because it is a level of history", t->name);
+        sql_hint(
+            call->context,
+            "To keep less history, give the level a shorter period with ALTER TABLE ... KEEP.");
         return false;
     }
     bool has_end = argument_is_given(call, OLDER);

@@ -55,3 +55,15 @@ TEST(frozen_selection, an_inexact_delete_warns_if_it_may_reach_history)
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, drop_chunks_refuses_a_level)
+{
+    static const char *const cases[][2] = {
+        {"SELECT drop_chunks('\"r@1d\"', now())", "ERROR 42809"},
+        {SUMS("k"), "a|736\nb|1000"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
