@@ -43,8 +43,6 @@ FAULTS = [
           "another tag", {"Update", "of site", "series with only history"}),
     Fault("delete-race", "storage 2", "DELETE by a tag removes a series that has left it.",
           "other rows", {"Race", "by site", "of site", "missing rows"}),
-    Fault("purge-after-rewrite", NEW, "gRPC's purge just after a rewrite leaves no history.",
-          HISTORY, {"purge", "via gRPC", "not frozen", "only stored rows"}),
     # --- history: definitions ---
     Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
           HISTORY, {"Convert", "USING", "frozen", "a blank column"}),

@@ -465,8 +465,7 @@ static enum err_code validate_delete(const struct command_check *k, struct err *
 {
     const struct version *v = k->version;
     enum err_code code = admit(v->catalog, k->command, e);
-    return code == ERR_OK ? range_delete_check(v->tombstones, v->catalog, k->command->body, e)
-                          : code;
+    return code == ERR_OK ? range_delete_check(v, k->command->body, e) : code;
 }
 
 static enum err_code validate_tags(const struct command_check *k, struct err *e)

@@ -12,6 +12,7 @@
 #include "tsdb/query/scan_protobuf.h"
 #include "tsdb/query/series_search.h"
 #include "tsdb/rollup/delete_rule.h"
+#include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
 
@@ -83,18 +84,6 @@ static uint64_t find_all_series(struct tsdb *db, struct runs *x, const struct ef
     return count;
 }
 
-enum err_code range_delete_check(const struct tombstones *t, const struct catalog *catalog,
-                                 struct bytes request, struct err *e)
-{
-    struct scan_request r;
-    enum err_code code = scan_protobuf_read_delete(&r, catalog, request, false, e);
-    if (code == ERR_OK) {
-        scan_request_deinit(&r);
-        code = check_delete_room(t, catalog, e);
-    }
-    return code;
-}
-
 static struct tombstones *set_with_tombstones(struct tsdb *db, const struct effect *deletion,
                                               uint64_t index)
 {
@@ -122,20 +111,46 @@ static bool freezes_history(const struct scan_request *r)
     return !r->empty && delete_rule_fate(shape, HOLDER_HISTORY) == FATE_FREEZE;
 }
 
-/* A purge keeps history, and cannot wait for a refresh as SQL does. */
+/* Whether buckets up to 'last' have ended that the watermark has not passed. They are neither stored
+ * nor dirty. A level is in that state just after a rewrite or a load has given it frozen buckets. */
+static bool is_behind(const struct rollups *all, const struct table *level, int64_t last)
+{
+    int64_t watermark = rollups_find(all, level->id)->watermark;
+    return watermark <= last &&
+           (all->time_ms == 0 || watermark < rollup_watermark_at(level, all->time_ms));
+}
+
+/* A purge keeps history, and cannot wait for a refresh as SQL does. Released versions apply a purge
+ * of a level that is behind, so only a proposal can be refused for that. */
 static enum err_code check_history(const struct version *v, const struct scan_request *r,
-                                   struct err *e)
+                                   bool is_proposal, struct err *e)
 {
     const struct table *levels[ROLLUP_LEVELS_MAX];
     if (!freezes_history(r) || history_levels_of(v->catalog, r->table, levels) == 0) {
         return ERR_OK;
     }
     const struct rollup_state *s = rollups_find(v->rollups, levels[0]->id);
-    return s->refresh_index != 0 && rollup_first_dirty(s) > r->until
+    return s->refresh_index != 0 && rollup_first_dirty(s) > r->until &&
+                   !(is_proposal && is_behind(v->rollups, levels[0], r->until))
                ? ERR_OK
                : err_set(e, ERR_FULL,
                          "the history of these rows of \"%s\" is not stored yet: try again later",
                          r->table->name);
+}
+
+enum err_code range_delete_check(const struct version *v, struct bytes request, struct err *e)
+{
+    struct scan_request r;
+    enum err_code code = scan_protobuf_read_delete(&r, v->catalog, request, false, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    code = check_delete_room(v->tombstones, v->catalog, e);
+    if (code == ERR_OK) {
+        code = check_history(v, &r, true, e);
+    }
+    scan_request_deinit(&r);
+    return code;
 }
 
 /* Stores the tombstones, and sets the effect's count and span of series. */
@@ -193,7 +208,7 @@ enum err_code range_delete_apply(const struct effect_context *c, struct bytes re
                        .span = {UINT64_MAX, 0}};
     code = check_delete_room(v->tombstones, v->catalog, e);
     if (code == ERR_OK && !after_gaps) {
-        code = check_history(v, &r, e);
+        code = check_history(v, &r, false, e);
     }
     if (code == ERR_OK) {
         code = hide_rows(c->db, &x, c->index, e);

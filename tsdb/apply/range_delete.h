@@ -6,9 +6,11 @@
 
 #include "tsdb/store/tombstones.h"
 
-/* Refuses what range_delete_apply() would refuse for certain. Any thread. */
-MUST_CHECK enum err_code range_delete_check(const struct tombstones *t,
-                                            const struct catalog *catalog, struct bytes request,
+struct version;
+
+/* Refuses what range_delete_apply() would refuse, and a purge of rows that history has not reached
+ * yet. Any thread. */
+MUST_CHECK enum err_code range_delete_check(const struct version *v, struct bytes request,
                                             struct err *e);
 
 struct effect_context;

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+#include "proto/tidemark/v1/data.fields.h"
 #include "sql/test/views_fixture.h"
 
 #define WARNED "\nWARNING 01000"
@@ -65,5 +66,27 @@ TEST(frozen_selection, drop_chunks_refuses_a_level)
     struct session_fixture f;
     struct session_client *c = open_purged(&f);
     EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+TEST(frozen_selection, the_leader_refuses_a_purge_until_a_rewritten_table_has_its_history)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    struct fixture *store = &f.node.store;
+    struct buf body = {0};
+    struct tsdb_load load;
+    wire_put_str(&body, PB_DELETE_REQUEST_DATABASE, "d");
+    wire_put_str(&body, PB_DELETE_REQUEST_TABLE, "r");
+    wire_put_uint(&body, PB_DELETE_REQUEST_HAS_UNTIL, 1);
+    wire_put_fixed64(&body, PB_DELETE_REQUEST_UNTIL, INT64_MAX);
+    const struct command purge = {.kind = COMMAND_DELETE, .body = buf_bytes(&body)};
+    PREPARE(c, "ALTER TABLE r ALTER v TYPE float8");
+    EXPECT_UINT(tsdb_validate(store->db, &purge, &load, &store->err), ERR_FULL);
+    lead(&f.node);
+    EXPECT_OK(tsdb_validate(store->db, &purge, &load, &store->err));
+    EXPECT_OK(apply_body(store, COMMAND_DELETE, purge.body));
+    EXPECT_RUN(c, SUMS("k"), "a|736\nb|1000");
+    buf_deinit(&body);
     session_fixture_close(&f);
 }
