@@ -62,6 +62,8 @@ struct trial {
     struct err response; /* the last failure that a live node gave; ERR_OK: there was none */
     size_t responder;    /* the endpoint that gave 'response' */
     char leader[LIMIT_ADDRESS_SIZE_MAX + 1]; /* the leader's address in 'response', or empty */
+    bool has_id;                             /* the request belongs to a session */
+    bool needs_new_id; /* the session would answer a retry with the same refusal */
 };
 
 enum err_code cluster_open(const struct cluster_options *options, struct cluster **out,
@@ -440,11 +442,10 @@ enum err_code cluster_call(struct cluster *c, const struct cluster_request *requ
     return cluster_call_repeating(c, request, request->message, answer, ambiguous, e);
 }
 
-enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_request *request,
-                                     struct bytes repeat, struct buf *answer, bool *ambiguous,
-                                     struct err *e)
+static enum err_code run_trial(struct trial *t, const struct cluster_request *request,
+                               struct bytes repeat, struct buf *answer, struct err *e)
 {
-    struct trial trial = begin_trial(c);
+    struct cluster *c = t->cluster;
     struct grpc_call_request call = {.path = request->path};
     for (;;) {
         size_t endpoint = c->endpoints.current;
@@ -453,20 +454,33 @@ enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_req
         if (channel == NULL) {
             return e->code;
         }
-        call.message = trial.ambiguous ? repeat : request->message;
-        call.deadline_ms = attempt_deadline_ms(&trial, request->manner);
+        call.message = t->ambiguous ? repeat : request->message;
+        call.deadline_ms = attempt_deadline_ms(t, request->manner);
         c->watches[endpoint].has_hung = false;
         enum err_code code =
             request->manner == CLUSTER_ROWS
-                ? attempt_rows(&trial, &call, answer, &outcome, e)
+                ? attempt_rows(t, &call, answer, &outcome, e)
                 : grpc_client_call_sync(c->blocking, channel, &call, answer, &outcome, e);
-        if (code == ERR_OK || !try_again(&trial, endpoint, &outcome, e)) {
-            if (ambiguous != NULL) {
-                *ambiguous = trial.ambiguous;
-            }
+        if (code == ERR_OK || !try_again(t, endpoint, &outcome, e)) {
             return code == ERR_OK ? ERR_OK : e->code;
         }
+        t->needs_new_id = t->has_id && !t->ambiguous && retry_judge(outcome.status) == RETRY_LATER;
+        if (t->needs_new_id) {
+            return code;
+        }
     }
+}
+
+enum err_code cluster_call_repeating(struct cluster *c, const struct cluster_request *request,
+                                     struct bytes repeat, struct buf *answer, bool *ambiguous,
+                                     struct err *e)
+{
+    struct trial trial = begin_trial(c);
+    enum err_code code = run_trial(&trial, request, repeat, answer, e);
+    if (ambiguous != NULL) {
+        *ambiguous = trial.ambiguous;
+    }
+    return code;
 }
 
 /* One attempt at a stream. */
@@ -659,65 +673,7 @@ enum err_code cluster_count_rows(struct cluster *c, struct bytes scan, uint64_t 
     return code;
 }
 
-/* --- messages --- */
-
-void cluster_pack(const ProtobufCMessage *message, struct buf *out)
-{
-    size_t size = protobuf_c_message_get_packed_size(message);
-    if (size > 0) {
-        (void)protobuf_c_message_pack(message, buf_extend(out, size));
-    }
-}
-
-enum err_code cluster_unpack(const ProtobufCMessageDescriptor *type, struct bytes packed,
-                             ProtobufCMessage **out, struct err *e)
-{
-    static const uint8_t nothing[1] = {0};
-    *out = protobuf_c_message_unpack(type, NULL, packed.size,
-                                     packed.size == 0 ? nothing : packed.data);
-    if (*out == NULL) {
-        return err_set(e, ERR_CORRUPT, "the node's response is not a valid %s", type->name);
-    }
-    return ERR_OK;
-}
-
-enum err_code cluster_ask(struct cluster *c, const char *path, const ProtobufCMessage *request,
-                          const ProtobufCMessageDescriptor *answer_type, ProtobufCMessage **answer,
-                          struct err *e)
-{
-    struct buf packed = {0};
-    struct buf reply = {0};
-    cluster_pack(request, &packed);
-    struct cluster_request call = {.path = path, .message = buf_bytes(&packed)};
-    enum err_code code = cluster_call(c, &call, &reply, NULL, e);
-    if (code == ERR_OK) {
-        code = cluster_unpack(answer_type, buf_bytes(&reply), answer, e);
-    }
-    buf_deinit(&packed);
-    buf_deinit(&reply);
-    return code;
-}
-
-enum err_code cluster_open_session(struct cluster *c, uint64_t *session, struct err *e)
-{
-    struct buf message = {0};
-    struct buf reply = {0};
-    wire_put_uint(&message, PB_OPEN_SESSION_REQUEST_CLOSE_SESSION, *session);
-    struct cluster_request call = {.path = "/tidemark.v1.Data/OpenSession",
-                                   .message = buf_bytes(&message)};
-    enum err_code code = cluster_call(c, &call, &reply, NULL, e);
-    buf_deinit(&message);
-    *session = 0;
-    if (code == ERR_OK) {
-        (void)wire_read_one(buf_bytes(&reply),
-                            wire_to_uint(PB_OPEN_SESSION_RESPONSE_SESSION, session));
-    }
-    buf_deinit(&reply);
-    if (code == ERR_OK && *session == 0) {
-        code = err_set(e, ERR_CORRUPT, "the node's response has no session id");
-    }
-    return code;
-}
+/* --- calls in a session, or to one node --- */
 
 enum err_code cluster_ask_once(struct cluster *c, const struct cluster_request *request,
                                const ProtobufCMessageDescriptor *answer_type,
@@ -731,15 +687,22 @@ enum err_code cluster_ask_once(struct cluster *c, const struct cluster_request *
     }
     struct buf message = {0};
     struct buf reply = {0};
-    size_t id = wire_begin(&message, PB_WRITE_REQUEST_ID);
-    wire_put_uint(&message, PB_REQUEST_ID_SESSION, session);
-    wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE, 1);
-    wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE_OPEN, 1);
-    wire_end(&message, id);
-    buf_put_bytes(&message, request->message);
-    struct cluster_request call = *request;
-    call.message = buf_bytes(&message);
-    code = cluster_call(c, &call, &reply, ambiguous, e);
+    struct trial trial = begin_trial(c);
+    trial.has_id = true;
+    for (uint64_t sequence = 1; sequence == 1 || trial.needs_new_id; sequence++) {
+        trial.needs_new_id = false;
+        buf_reset(&message);
+        size_t id = wire_begin(&message, PB_WRITE_REQUEST_ID);
+        wire_put_uint(&message, PB_REQUEST_ID_SESSION, session);
+        wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE, sequence);
+        wire_put_uint(&message, PB_REQUEST_ID_SEQUENCE_OPEN, sequence);
+        wire_end(&message, id);
+        buf_put_bytes(&message, request->message);
+        struct cluster_request call = *request;
+        call.message = buf_bytes(&message);
+        code = run_trial(&trial, &call, call.message, &reply, e);
+    }
+    *ambiguous = trial.ambiguous;
     if (code == ERR_OK) {
         code = cluster_unpack(answer_type, buf_bytes(&reply), answer, e);
     }
@@ -770,12 +733,4 @@ enum err_code cluster_ask_one(struct cluster *c, size_t endpoint,
     }
     buf_deinit(&reply);
     return code;
-}
-
-enum err_code cluster_ask_at(struct cluster *c, size_t endpoint, const char *path,
-                             const ProtobufCMessageDescriptor *answer_type,
-                             ProtobufCMessage **answer, struct err *e)
-{
-    struct cluster_request request = {.path = path};
-    return cluster_ask_one(c, endpoint, &request, answer_type, answer, e);
 }

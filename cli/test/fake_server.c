@@ -442,6 +442,11 @@ unsigned fake_applied(const struct fake *f)
     return f->applied;
 }
 
+bool fake_has_applied(const struct fake *f, uint64_t sequence)
+{
+    return f->answered[sequence];
+}
+
 unsigned fake_repeated(const struct fake *f)
 {
     return f->repeated;

@@ -82,7 +82,8 @@ unsigned fake_calls(const struct fake *f, const char *method);
 size_t fake_row_count(const struct fake *f);
 /* The values of a row, "1.5,null,x"; NULL: not stored. Borrowed until the next call. */
 const char *fake_find_row(struct fake *f, const char *tag_values, int64_t time);
-unsigned fake_applied(const struct fake *f);  /* writes that took effect */
+unsigned fake_applied(const struct fake *f); /* writes that took effect */
+bool fake_has_applied(const struct fake *f, uint64_t sequence);
 unsigned fake_repeated(const struct fake *f); /* writes that got their first answer again */
 const Tidemark__V1__TableDefinition *fake_definition(const struct fake *f, const char *table);
 

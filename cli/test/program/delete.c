@@ -43,6 +43,27 @@ TEST(program_delete, with_yes_reads_no_row)
     fake_close(f);
 }
 
+/* The session repeats a refusal for its sequence number. */
+TEST(program_delete, only_a_refusal_without_effect_is_retried_with_the_next_sequence)
+{
+    for (int no_effect = 0; no_effect < 2; no_effect++) {
+        struct fake *f = fake_with_rows(1);
+        fake_rule(f, (struct fake_rule){.method = "Delete",
+                                        .server = FAKE_ANY,
+                                        .from = 1,
+                                        .count = 2,
+                                        .action = FAKE_FAIL,
+                                        .status = GRPC_RESOURCE_EXHAUSTED,
+                                        .message = "try again later",
+                                        .no_effect = no_effect == 1});
+        fake_start(f);
+        EXPECT_INT(RUN(fake_endpoints(f), "delete", "db.t", "--until", "5", "--yes")->code, 0);
+        fake_stop(f);
+        EXPECT(fake_has_applied(f, no_effect == 1 ? 3 : 1));
+        fake_close(f);
+    }
+}
+
 /* The first attempt took effect and its answer was lost. */
 TEST(program_delete, a_repeated_attempt_deletes_nothing_more)
 {
