@@ -120,7 +120,10 @@ static void bind_for_views(const struct sql_changed_table *t, struct sql_node *w
     if (sql_next_view_of(catalog, t->table, &(size_t){0}) == NULL) {
         return;
     }
-    plan->frozen = sql_frozen_selection_bind(t, parts);
+    struct sql_frozen_selection *frozen = sql_frozen_selection_bind(t, parts);
+    frozen->removes_history = table_has_history(t->table) &&
+                              delete_rule_fate(frozen->shape, HOLDER_HISTORY) == FATE_REMOVE;
+    plan->frozen = frozen;
     if (parts->is_of_time && sql_has_start_offset(catalog, t->table)) {
         plan->purge = sql_bind_purge(t, parts, bind_range(t, where, true));
     }

@@ -6,6 +6,8 @@
  * there is a fast path. One query finds the series, their numbers of rows and their new values.
  * Neighbouring series with equal new values share one step. */
 #include "sql/access/sql_rights.h"
+#include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/earlier_changes.h"
 #include "sql/dml/joined_series.h"
 #include "sql/dml/row_editor.h"
@@ -29,6 +31,8 @@ struct update_plan {
     const struct sql_query *query;
     const struct sql_query *joined;    /* like 'query', with FROM (joined_series.h); may be NULL */
     const struct sql_query *returning; /* may be NULL */
+    struct sql_targets assigned;
+    const struct sql_frozen_selection *frozen; /* NULL: the table has no materialized views */
     uint64_t wide_rows_min; /* from so many rows on the change is wide (struct stamp); 0: never */
 };
 
@@ -139,17 +143,25 @@ static bool needs_rows(const struct sql_changed_table *t, const struct sql_targe
     return needs;
 }
 
-static uint64_t wide_rows_min(const struct sql_changed_table *t, const struct update *u)
+/* Finds how far the conditions reach. */
+static void bind_reach(const struct sql_changed_table *t, struct sql_node *where,
+                       struct update_plan *plan)
 {
-    if (sql_failed(t->binding->arena->context) || table_is_temporary(t->table)) {
-        return 0;
+    const struct sql_context *c = t->binding->arena->context;
+    if (sql_failed(c) || table_is_temporary(t->table)) {
+        return;
     }
-    if (u->where == NULL) {
-        return 1;
+    plan->wide_rows_min = where == NULL ? 1 : 0;
+    if (table_has_row_ids(t->table)) {
+        return;
     }
-    bool is_range = u->others == NULL && !table_has_row_ids(t->table) &&
-                    sql_sort_conditions(t, u->where).is_range;
-    return is_range ? 2 : 0;
+    const struct sql_condition_parts parts = sql_sort_conditions(t, where);
+    if (where != NULL && t->others == NULL && parts.is_range) {
+        plan->wide_rows_min = 2;
+    }
+    if (sql_next_view_of(c->catalog, t->table, &(size_t){0}) != NULL) {
+        plan->frozen = sql_frozen_selection_bind(t, &parts);
+    }
 }
 
 static void bind_update(struct sql_binding *b)
@@ -193,7 +205,8 @@ static void bind_update(struct sql_binding *b)
         plan->targets = all;
         bind_joined_tags(&t, u->where, tags.values, plan);
     }
-    plan->wide_rows_min = wide_rows_min(&t, u);
+    plan->assigned = all;
+    bind_reach(&t, u->where, plan);
     plan->returning = sql_bind_returning(b, u->returning, t.table, u->from->alias,
                                          sql_make_join(a, u->from, u->others));
 }
@@ -281,6 +294,9 @@ static void run_update(struct sql_execution *x)
     }
     if (!joins_series && plan->rows != NULL && !sql_failed(x->context)) {
         x->row_count = sql_run_edit(x, plan->rows);
+    }
+    if (plan->frozen != NULL) {
+        sql_report_updated_buckets(x, plan->frozen, &plan->assigned);
     }
     x->transaction->now.is_wide |= plan->wide_rows_min != 0 && x->row_count >= plan->wide_rows_min;
 }

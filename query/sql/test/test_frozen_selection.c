@@ -90,3 +90,20 @@ TEST(frozen_selection, the_leader_refuses_a_purge_until_a_rewritten_table_has_it
     buf_deinit(&body);
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, an_update_warns_if_history_keeps_the_old_values)
+{
+    static const char *const cases[][2] = {
+        {"UPDATE r SET w = 1", "UPDATE 124"},
+        {"UPDATE r SET g = 'x'", "UPDATE 124"},
+        {"UPDATE r SET v = 2 WHERE ts >= '2023-12-01Z'", "UPDATE 124"},
+        {"UPDATE r SET v = 2 WHERE k = 'c'", "UPDATE 0"},
+        {"UPDATE r SET v = 2 WHERE k = 'b'", "WARNING 01000\nUPDATE 0"},
+        {"UPDATE r SET k = 'z' WHERE k = 'a'", "WARNING 01000\nUPDATE 124"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_CASES(c, cases);
+    EXPECT_CONTAINS(c->message, "the history \"r@1d\" may still count the old values");
+    session_fixture_close(&f);
+}

@@ -87,6 +87,9 @@ void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen
                                 bool is_purge);
 /* The same before a TRUNCATE. */
 void sql_settle_truncated_buckets(struct sql_execution *x, const struct table *t);
+/* Warns if an UPDATE may select rows of frozen buckets, which keep the old values. */
+void sql_report_updated_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                const struct sql_targets *assigned);
 
 /* --- bucket_cuts.c --- */
 

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Carries out what tsdb/rollup/delete_rule.h decides for frozen buckets. A purge has frozen its
  * buckets before (bucket_purge.h). */
+#include "sql/catalog/sql_class.h"
+#include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/frozen_selection.h"
+#include "sql/dml/row_editor.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
@@ -93,4 +96,53 @@ void sql_settle_truncated_buckets(struct sql_execution *x, const struct table *t
         remove_history(x, t, always, (struct bytes){0});
     }
     sql_report_truncated_buckets(x, t);
+}
+
+/* --- UPDATE, which no frozen bucket follows --- */
+
+/* Most views take a tag from its series when they are read. Only history is known to depend on no
+ * other columns than those of its measures. */
+static bool may_store(const struct table *view, const struct table *t, struct stored_index index)
+{
+    const struct rollup_definition *d = &view->declared.rollup;
+    const struct table_field field = table_field(t, index);
+    if (sql_belongs_to_series(t, index)) {
+        return d->states.reads_tags;
+    }
+    bool may = field.is_key || field.is_tag || bucket_holder_of(view) != HOLDER_HISTORY;
+    for (size_t i = 0; i < d->measure_count && !may; i++) {
+        may = d->measures[i].column_id == t->columns[field.place].id;
+    }
+    return may;
+}
+
+static void warn_of_update(struct sql_execution *x, const struct table *view)
+{
+    const char *kind = bucket_holder_of(view) == HOLDER_HISTORY ? "history" : "materialized view";
+    const char *holder = sql_class_may_see(x->context, view)
+                             ? sql_printf(x->arena, "the %s \"%.63s\"", kind, view->name)
+                             : "a materialized view";
+    sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                       "%s may still count the old values of rows that the update selects, because "
+                       "its buckets before %s are frozen; expect the old values in results for "
+                       "those times",
+                       holder, sql_view_time_text(x->arena, view, rollup_frozen_in(x->view, view)));
+}
+
+void sql_report_updated_buckets(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                const struct sql_targets *assigned)
+{
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         !sql_failed(x->context) &&
+         (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
+        bool is_stored = false;
+        for (size_t i = 0; i < assigned->count && !is_stored; i++) {
+            is_stored = may_store(view, r->table, assigned->indexes[i]);
+        }
+        if (is_stored && sql_frozen_reaches(x, r, view)) {
+            warn_of_update(x, view);
+            return;
+        }
+    }
 }

@@ -42,9 +42,8 @@ static const struct sql_query *bind_test(const struct sql_changed_table *t, stru
     return bind_test_on(t, sql_make_supplied(t->binding->arena, t->table, t->from->alias), nodes);
 }
 
-const struct sql_frozen_selection *
-sql_frozen_selection_bind(const struct sql_changed_table *t,
-                          const struct sql_condition_parts *parts)
+struct sql_frozen_selection *sql_frozen_selection_bind(const struct sql_changed_table *t,
+                                                       const struct sql_condition_parts *parts)
 {
     struct sql_frozen_selection *r = sql_new(t->binding->arena, 1, sizeof *r);
     *r = (struct sql_frozen_selection){.table = t->table, .has_others = parts->has_others};
@@ -52,8 +51,6 @@ sql_frozen_selection_bind(const struct sql_changed_table *t,
                                      .has_start = parts->starts.count > 0,
                                      .has_end = parts->ends.count > 0,
                                      .is_inexact = parts->has_others || parts->has_odd_times};
-    r->removes_history =
-        table_has_history(t->table) && delete_rule_fate(r->shape, HOLDER_HISTORY) == FATE_REMOVE;
     struct sql_condition_parts implied = *parts;
     sql_add_implied_conditions(t, &implied);
     r->starts = bind_test(t, implied.starts);
@@ -297,7 +294,7 @@ void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_se
                              sql_frozen_visitor *visit, void *context)
 {
     struct series_walk w;
-    begin_walk(&w, x, r, true);
+    begin_walk(&w, x, r, r->removes_history);
     while (walk_on(&w, x, r)) {
         visit(context, w.rows.series, w.rows.count);
     }

@@ -18,7 +18,7 @@ struct sql_frozen_selection {
     const struct table *table;
     struct delete_shape shape; /* without is_purge, which depends on the rows */
     bool has_others;           /* a condition reads neither only tags nor only the time */
-    bool removes_history;
+    bool removes_history; /* set by a DELETE; errors of its conditions then fail the statement */
     /* Each of these returns the supplied rows that pass its part of the conditions. */
     const struct sql_query *starts;
     const struct sql_query *upper_bounds;
@@ -30,9 +30,8 @@ struct sql_frozen_selection {
 typedef void sql_frozen_visitor(void *context, const struct series *const *series, size_t count);
 
 /* For a table with materialized views or history. */
-const struct sql_frozen_selection *
-sql_frozen_selection_bind(const struct sql_changed_table *t,
-                          const struct sql_condition_parts *parts);
+struct sql_frozen_selection *sql_frozen_selection_bind(const struct sql_changed_table *t,
+                                                       const struct sql_condition_parts *parts);
 /* Whether a row of that time passes 'bounds', which is one of the selection's queries. */
 bool sql_frozen_holds_at(struct sql_execution *x, const struct sql_frozen_selection *r,
                          const struct sql_query *bounds, int64_t time);
@@ -49,7 +48,7 @@ bool sql_frozen_reaches(struct sql_execution *x, const struct sql_frozen_selecti
 /* Returns the times before 'end' that the statement selects. An open side has no limit. */
 struct time_range sql_frozen_times(struct sql_execution *x, const struct sql_frozen_selection *r,
                                    int64_t end);
-/* Visits the series that the conditions on tags select, in batches. Any error fails the statement. */
+/* Visits the series that the conditions on tags select, in batches. */
 void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_selection *r,
                              sql_frozen_visitor *visit, void *context);
 /* Finds the start of a series' oldest stored bucket in the request's time range. Estimates it if
