@@ -33,6 +33,8 @@ struct update_plan {
     const struct sql_query *returning; /* may be NULL */
     struct sql_targets assigned;
     const struct sql_frozen_selection *frozen; /* NULL: the table has no materialized views */
+    /* Like 'query', on one made-up row for each series that only buckets show; may be NULL. */
+    const struct sql_query *rowless;
     uint64_t wide_rows_min; /* from so many rows on the change is wide (struct stamp); 0: never */
 };
 
@@ -132,15 +134,39 @@ static const struct sql_edit_plan *bind_columns(const struct sql_changed_table *
     return sql_bind_edit(t, where, &sorted);
 }
 
-/* Whether a tag update needs the row editor. The fast path of bind_tags() neither finds single rows
- * nor moves them. */
-static bool needs_rows(const struct sql_changed_table *t, const struct sql_targets *assigned)
+static bool moves_rows(const struct sql_targets *assigned)
 {
-    bool needs = t->has_returning || t->others != NULL;
+    bool moves = false;
     for (size_t i = 0; i < assigned->count; i++) {
-        needs |= table_field(t->table, assigned->indexes[i]).is_key;
+        moves |= table_field(assigned->table, assigned->indexes[i]).is_key;
     }
-    return needs;
+    return moves;
+}
+
+static void bind_rowless(const struct sql_changed_table *t, struct sql_node *where,
+                         const struct sql_assignments *tags, struct update_plan *plan)
+{
+    struct sql_arena *a = t->binding->arena;
+    struct sql_list values = {0};
+    sql_list_extend(a, &values, tags->values);
+    sql_list_add(a, &values, sql_make_node(a, SQL_NODE_NUMBER, "0", NULL, NULL));
+    for (size_t i = 0; i < t->table->tag_count; i++) {
+        if (t->table->tags[i].primary) {
+            sql_list_add(a, &values, sql_make_own_name(t, t->table->tags[i].name));
+        }
+    }
+    struct sql_from *series = sql_make_supplied(a, t->table, t->from->alias);
+    struct sql_select *select = sql_select_of(a, values);
+    select->from = t->others != NULL ? sql_make_join(a, series, t->others) : series;
+    select->where = where;
+    /* A series may have several partners in the join, and gets one value. */
+    for (uint32_t i = tags->values.count + 1; t->others != NULL && i < values.count; i++) {
+        sql_list_add(a, &select->distinct_on, values.items[i]);
+    }
+    if (sql_targets_bind(a, t->from->table, tags->names, &plan->targets)) {
+        plan->rowless =
+            sql_binding_query(t->binding, select, plan->targets.columns, plan->targets.count);
+    }
 }
 
 /* Finds how far the conditions reach. */
@@ -178,7 +204,8 @@ static void bind_update(struct sql_binding *b)
         return;
     }
     struct sql_changed_table t = {b, all.table, u->from, u->others, u->returning.count > 0};
-    bool edits_tags = needs_rows(&t, &all);
+    /* The fast path of bind_tags() neither finds single rows nor moves them. */
+    bool edits_tags = t.has_returning || t.others != NULL || moves_rows(&all);
     struct sql_assignments edited = {0};
     struct sql_assignments tags = {0};
     struct sql_list values = sql_assigned_values(a, &all, u->assignments.values);
@@ -207,6 +234,9 @@ static void bind_update(struct sql_binding *b)
     }
     plan->assigned = all;
     bind_reach(&t, u->where, plan);
+    if (plan->frozen != NULL && tags.names.count > 0 && !moves_rows(&all)) {
+        bind_rowless(&t, u->where, &tags, plan);
+    }
     plan->returning = sql_bind_returning(b, u->returning, t.table, u->from->alias,
                                          sql_make_join(a, u->from, u->others));
 }
@@ -262,17 +292,44 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
     return !sql_failed(x->context);
 }
 
+static void add_batch(struct tag_step *s, const struct sql_batch *batch)
+{
+    bool ok = true;
+    for (size_t row = 0; ok && row < batch->row_count; row++) {
+        ok = add_series(s->rows.execution, s, batch->columns, row);
+    }
+}
+
+static void add_rowless(void *step, const struct series *const *series, size_t count)
+{
+    struct tag_step *s = step;
+    struct sql_execution *x = s->rows.execution;
+    struct sql_arena a = {.context = x->context};
+    struct sql_batch batch = sql_frozen_rowless_series(x, &a, s->rows.table, series, count);
+    if (batch.row_count > 0) {
+        struct sql_cursor *cursor =
+            sql_cursor_open(x->context, s->rows.query, x->view, x->parameters);
+        sql_cursor_supply(cursor, batch);
+        while (!sql_failed(x->context) && sql_cursor_next(cursor, &batch)) {
+            add_batch(s, &batch);
+        }
+        sql_cursor_close(cursor);
+    }
+    sql_arena_deinit(&a);
+}
+
 static void update_tags(struct sql_execution *x, const struct sql_query *query)
 {
     const struct update_plan *plan = x->plan;
     struct tag_step s = {.earlier = sql_earlier_changes_open(x, plan->targets.table)};
     sql_tag_encoder_init(&s.tags, x->arena, plan->targets.table);
     sql_target_rows_init(&s.rows, x, query, plan->targets.table, true);
-    struct sql_batch batch;
-    bool ok = true;
-    while (ok && sql_target_rows_next(&s.rows, &batch)) {
-        for (size_t row = 0; ok && row < batch.row_count; row++) {
-            ok = add_series(x, &s, batch.columns, row);
+    if (query == plan->rowless) {
+        sql_frozen_visit_series(x, plan->frozen, add_rowless, &s);
+    } else {
+        for (struct sql_batch batch;
+             !sql_failed(x->context) && sql_target_rows_next(&s.rows, &batch);) {
+            add_batch(&s, &batch);
         }
     }
     end_step(x, &s);
@@ -288,6 +345,9 @@ static void run_update(struct sql_execution *x)
 {
     const struct update_plan *plan = x->plan;
     sql_return_rows(x, plan->returning);
+    if (plan->rowless != NULL && sql_has_frozen_buckets(x, plan->targets.table)) {
+        update_tags(x, plan->rowless);
+    }
     bool joins_series = plan->joined != NULL;
     if (joins_series || plan->query != NULL) {
         update_tags(x, joins_series ? plan->joined : plan->query);

@@ -107,3 +107,24 @@ TEST(frozen_selection, an_update_warns_if_history_keeps_the_old_values)
     EXPECT_CONTAINS(c->message, "the history \"r@1d\" may still count the old values");
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, an_update_of_a_tag_reaches_a_series_that_has_only_history)
+{
+    static const char *const cases[][2] = {
+        {"UPDATE r SET g = k || '1'", "UPDATE 124"},
+        {SUMS("g"), "a1|736\nb1|1000"},
+        {"UPDATE r x SET g = 'b2' WHERE x.g = 'b1' RETURNING k", ""},
+        {SUMS("g"), "a1|736\nb2|1000"},
+        {"UPDATE r SET g = n.g FROM (VALUES ('b', 'b3'), ('b', 'b3')) n (k, g) WHERE n.k = r.k",
+         "UPDATE 0"},
+        {"UPDATE public.r SET g = 'a4' WHERE public.r.k = 'a'", "UPDATE 124"},
+        {SUMS("g"), "a4|736\nb3|1000"},
+        {"WITH n AS (SELECT 'b' k) UPDATE r SET (g, w) = (DEFAULT, 1) WHERE k IN (TABLE n)",
+         "UPDATE 0"},
+        {SUMS("g"), "a4|736\nNULL|1000"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}

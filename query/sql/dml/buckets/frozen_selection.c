@@ -5,6 +5,7 @@
 #include "sql/dml/buckets/frozen_selection.h"
 
 #include "sql/catalog/sql_stored_type.h"
+#include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/executor/scan/target_windows.h"
@@ -128,28 +129,37 @@ static bool test_rows(struct sql_execution *x, const struct table *t, const stru
 
 /* --- the search --- */
 
-bool sql_find_oldest_bucket(const struct tsdb_view *v, const struct scan_request *request,
-                            const struct series *twin, int64_t *out)
+/* Sets *span if the series has a row in the request's times. False: they cannot be read. The guard
+ * must be paused. */
+static bool read_oldest(const struct tsdb_view *v, const struct scan_request *request,
+                        const struct series *s, struct series_span *span)
 {
-    int64_t cold_last = 0;
-    struct series_span span = {0};
-    bool was_paused = sql_guard_pause();
     struct series_reader *reader = series_reader_new(v, request);
     struct rows rows;
     struct err e;
     rows_init(&rows, request->table, NULL, 0);
-    series_reader_begin(reader, twin);
-    bool can_read = !series_span_cold_until(v, request->table, &cold_last);
+    series_reader_begin(reader, s);
+    bool can_read = true;
     for (bool done = false; can_read && !done && rows.count == 0;) {
         can_read = series_reader_next(reader, &rows, 1, &done, &e) == ERR_OK;
     }
-    if (!can_read) {
-        (void)series_span_add(&span, v, request, &twin, 1);
-    } else if (rows.count > 0) {
-        span = (struct series_span){.row_count = 1, .first = rows.times[0]};
+    if (can_read && rows.count > 0) {
+        *span = (struct series_span){.row_count = 1, .first = rows.times[0]};
     }
     rows_deinit(&rows);
     series_reader_close(reader);
+    return can_read;
+}
+
+bool sql_find_oldest_bucket(const struct tsdb_view *v, const struct scan_request *request,
+                            const struct series *twin, int64_t *out)
+{
+    struct series_span span = {0};
+    bool was_paused = sql_guard_pause();
+    if (series_span_cold_until(v, request->table, &(int64_t){0}) ||
+        !read_oldest(v, request, twin, &span)) {
+        (void)series_span_add(&span, v, request, &twin, 1);
+    }
     sql_guard_resume(was_paused);
     *out = span.first;
     return span.row_count > 0 && span.first <= request->until;
@@ -302,4 +312,50 @@ void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_se
     if (w.failure.code != ERR_OK) {
         sql_fail_with(x->context, &w.failure);
     }
+}
+
+/* --- series that only buckets show --- */
+
+bool sql_has_frozen_buckets(struct sql_execution *x, const struct table *t)
+{
+    const struct table *view = NULL;
+    for (size_t place = 0;
+         (view = sql_next_view_of(sql_view_catalog(x->view), t, &place)) != NULL;) {
+        if (rollup_frozen_in(x->view, view) > INT64_MIN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_twin(const struct tsdb_view *v, const struct table *t, const struct series *s)
+{
+    const struct table *view = NULL;
+    struct twin_room room;
+    for (size_t place = 0; (view = sql_next_view_of(sql_view_catalog(v), t, &place)) != NULL;) {
+        if (rollup_twin_find(view->store, s->id, &room) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_arena *a,
+                                           const struct table *t,
+                                           const struct series *const *series, size_t count)
+{
+    if (!SQL_CHECK(x->context, count <= TESTED_ROWS_MAX)) {
+        return (struct sql_batch){0};
+    }
+    struct table *now = catalog_table_of_id(sql_view_catalog(x->view), t->id);
+    const struct scan_request all = {.table = now, .from = now->time_floor, .until = INT64_MAX};
+    struct made_rows rows = {0};
+    for (size_t i = 0; i < count; i++) {
+        struct series_span span = {0};
+        if (has_twin(x->view, t, series[i]) &&
+            (!read_oldest(x->view, &all, series[i], &span) || span.row_count == 0)) {
+            rows.series[rows.count++] = series[i];
+        }
+    }
+    return rows.count > 0 ? make_batch(a, x->view, all.table, &rows) : (struct sql_batch){0};
 }

@@ -55,5 +55,11 @@ void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_se
  * the buckets may be cold or cannot be read, because the statement itself does not need them. */
 bool sql_find_oldest_bucket(const struct tsdb_view *v, const struct scan_request *request,
                             const struct series *twin, int64_t *out);
+/* Whether any view or level of the table has frozen some time. */
+bool sql_has_frozen_buckets(struct sql_execution *x, const struct table *t);
+/* For a visitor: makes up a row for each series that has buckets and may have no rows. */
+struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_arena *a,
+                                           const struct table *t,
+                                           const struct series *const *series, size_t count);
 
 #endif

@@ -112,7 +112,7 @@ const struct series *sql_target_windows_find(struct sql_target_windows *t, struc
         series_set_find_at(view_series_set(t->view, t->table), hash, key, t->view->index) != NULL) {
         return NULL;
     }
-    if (t->repeats) {
+    if (t->repeats && t->has_begun) {
         return index_map_find(&t->by_key, hash, has_key, &key);
     }
     bool was_paused = sql_guard_pause();
