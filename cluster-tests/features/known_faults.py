@@ -33,8 +33,6 @@ FAULTS = [
           HISTORY, {"Write", "frozen", "unchanged", "old bucket"}),
     Fault("late-expiry", "storage 9", "Late rows count while history is empty, and leave none.",
           HISTORY, {"purge", "frozen before", "no expired rows before"}),
-    Fault("delete-race", "storage 2", "DELETE by a tag removes a series that has left it.",
-          "other rows", {"Race", "by site", "of site", "missing rows"}),
     # --- history: definitions ---
     Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
           HISTORY, {"Convert", "USING", "frozen", "a blank column"}),

@@ -52,6 +52,10 @@ struct conflict_search {
  * part cannot be read. Any thread. */
 MUST_CHECK enum err_code conflicts_check_between(const struct conflict_search *q, bool *conflicts,
                                                  struct err *e);
+/* ERR_STATE: tags have changed between the views in a series from which the steps delete rows or
+ * buckets. Applying does not check this. Also fails if ended series cannot be read. Any thread. */
+MUST_CHECK enum err_code conflicts_check_deleted_tags(const struct conflict_search *q,
+                                                      struct err *e);
 bool conflicts_span_checkpoint(const struct tsdb_view *before, const struct tsdb_view *now);
 
 #endif

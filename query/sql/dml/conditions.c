@@ -3,7 +3,7 @@
  * binder's own rules then decide about aliases and about names inside subqueries. */
 #include "sql/dml/row_changes.h"
 
-enum visible { NO_COLUMN, THE_TIME, THE_TAGS, TAGS_AND_OTHERS };
+enum visible { NO_COLUMN, THE_TIME, THE_TAGS, COLUMNS_AND_KEY, TAGS_AND_OTHERS };
 
 static struct sql_from *make_source(struct sql_arena *a, const struct sql_changed_table *t,
                                     enum visible visible)
@@ -16,6 +16,11 @@ static struct sql_from *make_source(struct sql_arena *a, const struct sql_change
         sql_list_add(a, &columns, sql_make_name(a, t->table->columns[0].name));
     } else if (visible == THE_TAGS) {
         sql_add_tag_names(a, t->table, false, &columns);
+    } else if (visible == COLUMNS_AND_KEY) {
+        for (size_t i = 0; i < t->table->column_count; i++) {
+            sql_list_add(a, &columns, sql_make_name(a, t->table->columns[i].name));
+        }
+        sql_add_tag_names(a, t->table, true, &columns);
     }
     const char *alias = t->from->alias != NULL ? t->from->alias : t->from->table.name;
     struct sql_from *source = sql_make_subquery(a, columns, columns.count > 0 ? t->from : NULL,
@@ -53,6 +58,12 @@ static bool reads_only(const struct sql_changed_table *t, struct sql_node *value
 bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value)
 {
     return reads_only(t, value, t->others != NULL ? TAGS_AND_OTHERS : THE_TAGS);
+}
+
+bool sql_may_read_changing_tag(const struct sql_changed_table *t, struct sql_node *where)
+{
+    return where != NULL && t->table->tag_count > t->table->primary_count &&
+           !reads_only(t, where, COLUMNS_AND_KEY);
 }
 
 static bool is_comparison(const struct sql_node *node)

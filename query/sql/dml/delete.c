@@ -51,6 +51,7 @@ struct delete_plan {
     const struct sql_frozen_selection *frozen; /* NULL: the table has no materialized views */
     /* Used instead of the fields above if the target is a materialized view. */
     const struct sql_bucket_delete *buckets;
+    bool reads_changing_tag;
     size_t parameter_count; /* number of the statement's own parameters */
     bool reads_clock;       /* the current time is passed as one extra parameter */
 };
@@ -187,6 +188,7 @@ static void bind_delete(struct sql_binding *b)
     plan->parameter_count = b->parameter_count;
     struct sql_node *where = bind_clock(&t, d->where, plan);
     const struct sql_condition_parts parts = sql_sort_conditions(&t, where);
+    plan->reads_changing_tag = !table_is_temporary(t.table) && sql_may_read_changing_tag(&t, where);
     bind_for_views(&t, where, &parts, plan);
     if (d->returning.count == 0) {
         bind_ranges(&t, where, &parts, plan);
@@ -314,6 +316,8 @@ static void run_delete(struct sql_execution *x)
     x->transaction->now.is_wide |=
         !table_is_temporary(plan->table) &&
         (d->where == NULL ? x->row_count > 0 : plan->by_series != NULL && x->row_count > 1);
+    x->transaction->now.deletes_by_tag |=
+        plan->reads_changing_tag && x->transaction->state == SQL_BLOCK;
     if (plan->frozen != NULL) {
         sql_settle_deleted_buckets(x, plan->frozen, is_purge);
     }

@@ -84,6 +84,8 @@ struct sql_condition_parts sql_sort_conditions(const struct sql_changed_table *t
 /* Adds what the inexact conditions imply to of_tags, starts and upper_bounds. */
 void sql_add_implied_conditions(const struct sql_changed_table *t,
                                 struct sql_condition_parts *parts);
+/* Whether the condition, which may be NULL, may read a tag that is not primary. */
+bool sql_may_read_changing_tag(const struct sql_changed_table *t, struct sql_node *where);
 /* Whether 'value' reads only tags of the target table. It may also read the tables of FROM or
  * USING. */
 bool sql_depends_only_on_tags(const struct sql_changed_table *t, struct sql_node *value);

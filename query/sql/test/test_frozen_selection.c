@@ -128,3 +128,28 @@ TEST(frozen_selection, an_update_of_a_tag_reaches_a_series_that_has_only_history
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, a_delete_by_a_tag_conflicts_with_a_change_of_that_tag)
+{
+    static const char *const cases[][3] = {
+        {"DELETE FROM r WHERE g IS NULL AND ts > '2023-12-05'", "UPDATE r SET g = 'x'",
+         "ERROR 40001"},
+        {"DELETE FROM r WHERE g = 'old'", "UPDATE r SET g = 'x'", "ERROR 40001"},
+        {"DELETE FROM r WHERE g IS NULL", "UPDATE r SET g = 'x' WHERE k = 'b'", "COMMIT"},
+        {"DELETE FROM r WHERE k = 'a'", "UPDATE r SET g = 'x'", "COMMIT"},
+    };
+    for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
+        struct session_fixture f;
+        struct session_client other;
+        struct session_client *c = open_purged(&f);
+        test_context("case %zu", i);
+        session_connect(&other, &f.node);
+        EXPECT_OK(set_setting(&f.node.store, "xact_logged_delete_rows", i % 2 == 0 ? "0" : "1000"));
+        PREPARE(c, "BEGIN");
+        PREPARE(c, cases[i / 2][0]);
+        PREPARE(&other, cases[i / 2][1]);
+        EXPECT_RUN(c, "COMMIT", cases[i / 2][2]);
+        session_disconnect(&other);
+        session_fixture_close(&f);
+    }
+}

@@ -217,7 +217,7 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
     struct err e;
     enum err_code code = ERR_STATE;
     for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && code == ERR_STATE; attempt++) {
-        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE) &&
+        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE || t->now.deletes_by_tag) &&
             !renew_snapshot(t, c, attempt > 0)) {
             return false;
         }

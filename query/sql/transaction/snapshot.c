@@ -174,7 +174,12 @@ bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_conte
         .catalog = offset > 0 ? sql_transaction_defined_on(t, catalog) : NULL};
     bool conflicts = false;
     struct err e;
-    if (conflicts_check_between(&search, &conflicts, &e) == ERR_OK) {
+    enum err_code code = conflicts_check_between(&search, &conflicts, &e);
+    if (code == ERR_OK && t->now.deletes_by_tag) {
+        code = conflicts_check_deleted_tags(&search, &e);
+        conflicts = code == ERR_STATE;
+    }
+    if (code == ERR_OK) {
         return true;
     }
     return conflicts ? sql_transaction_fail_conflict(t, c, &e)
