@@ -129,7 +129,12 @@ enum space_use space_use_of(const struct catalog *c, const struct command *comma
     struct effect_reader r = effect_reader_of(command, NULL);
     for (struct logged_effect x; highest != SPACE_USE_GROWS && effect_reader_next(&r, &x);) {
         enum space_use use = use_of_effect(c, command, &x);
-        highest = use > highest ? use : highest;
+        if (use > highest) {
+            highest = use;
+        }
     }
-    return r.has_failed ? SPACE_USE_GROWS : highest;
+    if (r.has_failed) {
+        return SPACE_USE_GROWS;
+    }
+    return highest;
 }
