@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "proto/tidemark/v1/data.fields.h"
 #include "sql/test/views_fixture.h"
+#include "tsdb/test/fixture_ended.h"
 
 #define WARNED "\nWARNING 01000"
 #define SUMS(tag) "SELECT " tag ", sum(v) FROM r WHERE ts > '-infinity' GROUP BY 1 ORDER BY 1"
@@ -152,4 +153,24 @@ TEST(frozen_selection, a_delete_by_a_tag_conflicts_with_a_change_of_that_tag)
         session_disconnect(&other);
         session_fixture_close(&f);
     }
+}
+
+TEST(frozen_selection, ended_series_with_only_history_get_a_tag_without_waking)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    struct fixture *store = &f.node.store;
+    PREPARE(c,
+            "INSERT INTO r (ts, v, k) SELECT '2023-12-02Z', 1, i FROM generate_series(1, 300) i");
+    lead(&f.node);
+    PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-12-05Z')");
+    EXPECT_OK(set_setting(store, "ts.series.retire_min_count", "0"));
+    EXPECT_OK(set_setting(store, "ts.series.retire_after", "1ms"));
+    EXPECT_OK(set_setting(store, "ts.series.per_file", "16"));
+    EXPECT_OK(checkpoint(store, NULL));
+    retire_with(store, make_retirement(store));
+    EXPECT_RUN(c, "UPDATE r SET g = length(k) WHERE k <> 'a'", "UPDATE 0");
+    EXPECT_RUN(c, SUMS("g"), "1|1009\n2|90\n3|201\nNULL|736");
+    EXPECT_UINT(tsdb_series_woken(store->db), 1); /* the first few go by their keys */
+    session_fixture_close(&f);
 }
