@@ -88,8 +88,7 @@ static int64_t last_copied_time(const struct sql_transaction *t, const struct ts
 static bool check_definition(struct sql_transaction *t, struct sql_context *c,
                              const struct table *table)
 {
-    const struct catalog *catalog =
-        t->reads.catalog != NULL ? t->reads.catalog : sql_view_catalog(t->reads.snapshot->view);
+    const struct catalog *catalog = sql_transaction_base_catalog(t);
     const struct table *seen = catalog_table_of_id(catalog, table->id);
     if (table_is_sequence(table) ||
         (seen != NULL && !seen->declared.is_filling && seen->version == table->version)) {

@@ -52,8 +52,7 @@ static struct catalog *catch_up(struct sql_transaction *t, struct sql_context *c
         return NULL;
     }
     struct catalog *applied = t->backend->catalog(t->backend->self);
-    const struct catalog *have =
-        t->reads.catalog != NULL ? t->reads.catalog : sql_view_catalog(t->reads.snapshot->view);
+    const struct catalog *have = sql_transaction_base_catalog(t);
     if (applied == have) {
         catalog_unref(applied);
     } else {

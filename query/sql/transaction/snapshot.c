@@ -282,6 +282,11 @@ uint64_t sql_transaction_snapshot_index(struct sql_transaction *t, struct sql_co
 
 /* --- reading --- */
 
+struct catalog *sql_transaction_base_catalog(const struct sql_transaction *t)
+{
+    return t->reads.catalog != NULL ? t->reads.catalog : catalog_of(t->reads.snapshot);
+}
+
 /* Returns the transaction's catalog without temporary relations. Prefers the overlay's catalog, so
  * that a plan need not be bound twice for each run. */
 static struct catalog *shared_catalog(struct sql_transaction *t)
@@ -292,8 +297,7 @@ static struct catalog *shared_catalog(struct sql_transaction *t)
     if (t->reads.snapshot == NULL && t->reads.catalog == NULL) {
         return sql_transaction_shared_definitions(t);
     }
-    return catalog_ref(sql_transaction_defined_on(
-        t, t->reads.catalog != NULL ? t->reads.catalog : catalog_of(t->reads.snapshot)));
+    return catalog_ref(sql_transaction_defined_on(t, sql_transaction_base_catalog(t)));
 }
 
 struct catalog *sql_transaction_catalog(struct sql_transaction *t)

@@ -249,6 +249,8 @@ bool sql_transaction_see_present(struct sql_transaction *t, struct sql_context *
 struct tsdb_view *sql_transaction_present_view(struct sql_transaction *t, struct sql_context *c);
 /* Later views and plans use this catalog. Takes the reference. */
 void sql_transaction_use_catalog(struct sql_transaction *t, struct catalog *catalog);
+/* That catalog, or else the snapshot's. It lacks the transaction's own definitions. */
+struct catalog *sql_transaction_base_catalog(const struct sql_transaction *t);
 void sql_transaction_drop_overlay(struct sql_transaction *t);
 /* Drops the overlays that have more than that many bytes of the steps. */
 void sql_transaction_rewind_overlays(struct sql_transaction *t, size_t steps_size);
