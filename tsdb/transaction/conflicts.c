@@ -255,6 +255,17 @@ static const struct series *series_in_memory(const struct series_set *set, size_
     return i < active ? active_series_at(set, i) : series_set_woken(set, i - active)->series;
 }
 
+/* The dead ids of a file only grow, so an equal number means the same live ids. */
+static bool has_same_file(const struct ended_set *ended, const struct ended_file *f)
+{
+    for (size_t i = 0; ended != NULL && i < ended->count; i++) {
+        if (ended->files[i].head == f->head) {
+            return ended->files[i].dead.count == f->dead.count;
+        }
+    }
+    return false;
+}
+
 /* A series whose rows were all deleted may be gone from 'set', which is that of the later state. */
 static enum err_code check_former_series(struct search *s, const struct series_step *change,
                                          const struct series_set *set, struct err *e)
@@ -275,7 +286,9 @@ static enum err_code check_former_series(struct search *s, const struct series_s
         }
     }
     for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
-        code = check_ended_ids(s, change, &ended->files[i], e);
+        if (!has_same_file(series_set_ended(set), &ended->files[i])) {
+            code = check_ended_ids(s, change, &ended->files[i], e);
+        }
     }
     return code;
 }
