@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/limits.h"
 #include "bench/state_load.h"
+#include "io/fast_path_variables.h"
 #include "io/io_posix.h"
 #include "proto/wire.h"
 #include "tsdb/query/aggregate.h"
@@ -165,6 +166,7 @@ int main(int argc, char **argv)
     struct tsdb_options options = {.io = io_posix(), .dir = argv[1]};
     struct load l = {0};
     struct err e = {0};
+    load_must(fast_path_variables_load(&e), &e);
     load_must(tsdb_open(&options, &l.db, &e), &e);
     fill(&l, rows);
     long rounds = strtol(argv[2], NULL, 10);

@@ -126,13 +126,13 @@ def fleet_trial(programs: str, inputs: str, values: int, secure: bool) -> Trial:
     return trial
 
 
-def complete_trial(name: str, quick: bool) -> Trial:
+def complete_trial(name: str, quick: bool, *flags: str) -> Trial:
     """Runs a benchmark that has no trial of its own as a whole, and takes our figures."""
     script = os.path.join(os.path.dirname(__file__), f"{name}.py")
 
     def trial(programs: str, _folder: str) -> Figures:
         command = [sys.executable, script, programs, "--json", *(["--quick"] if quick else [])]
-        figures = map(json.loads, output_of(command).splitlines())
+        figures = map(json.loads, output_of([*command, *flags]).splitlines())
         return {(figure["case"], figure["unit"]): figure["ours"] for figure in figures}
 
     return trial

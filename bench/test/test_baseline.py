@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the order of the rounds and the arithmetic of scripts/bench --baseline."""
+"""Tests the order of the rounds and the arithmetic of scripts/bench --baseline and --without."""
 
+import os
 import pathlib
 import sys
 import unittest
@@ -10,6 +11,8 @@ sys.dont_write_bytecode = True
 sys.path[:0] = [str(ROOT / "bench"), str(ROOT / "scripts")]
 
 import baseline  # noqa: E402
+import gains  # noqa: E402
+from testbed import fast_paths  # noqa: E402
 
 RATE = ("write", "1/s")
 
@@ -36,6 +39,13 @@ class Baseline(unittest.TestCase):
     def test_builds_without_a_common_figure_are_a_failure(self):
         with self.assertRaises(baseline.Failure):
             baseline.compare([{RATE: 1}], [{}])
+
+    def test_the_side_without_a_fast_path_is_the_baseline(self):
+        def trial(_programs, _folder):
+            return {RATE: {"": 300, "repeats": 200}[os.environ[fast_paths.OFF]]}
+
+        line, = gains.measure(trial, "programs", "repeats", 2)
+        self.assertEqual(line["change_percent"], 50)
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 
 import argparse
 import collections
+import contextlib
 import dataclasses
 import itertools
 import pathlib
@@ -50,7 +51,7 @@ def parse_arguments():
     modes("--prove", action="store_true",
           help="play until each known fault has failed a seed while its entry was off")
     modes("--paired", action="store_true",
-          help="play each seed again without retirement and tiering, and compare the replies")
+          help="play each seed again without retirement, tiering and fast paths, and compare")
     modes("--mixed", nargs="?", const=RELEASE, metavar="PROGRAMS",
           help=f"run one node with these programs, or {RELEASE}, and compare only the states")
     arguments = parser.parse_args()
@@ -71,29 +72,29 @@ class Totals:
 
 
 class Test:
-    def __init__(self, arguments, servers):
-        self.arguments, self.servers = arguments, servers
+    def __init__(self, arguments, servers, paired_servers):
+        self.arguments, self.servers, self.paired_servers = arguments, servers, paired_servers
         self.totals = Totals()
         self.unproved = {fault.name: fault for fault in FAULTS}
 
-    def play(self, steps_of, off, seed):
+    def play(self, servers, steps_of, off, seed):
         """Returns the Script, and its Finding or None."""
         def excuses(finding):
             if self.arguments.mixed:  # the old node has faults that are no longer listed
                 return ["any"]
             return [fault.name for fault in FAULTS
                     if fault.name not in off and fault.excuses(finding)]
-        self.servers.prepare()
-        played = script.Script(self.servers, excuses)
+        servers.prepare()
+        played = script.Script(servers, excuses)
         try:
             try:
                 if self.arguments.mixed:
-                    self.servers.cluster.lead(seed % 2)
+                    servers.cluster.lead(seed % 2)
                 played.play(steps_of(played))
-                self.servers.check_agreement()
+                servers.check_agreement()
             except (Failure, OSError, psycopg.OperationalError) as error:
-                logs = self.servers.ends_of_logs()
-                self.servers.end_cluster()
+                logs = servers.ends_of_logs()
+                servers.end_cluster()
                 raise Finding("a failure of the cluster", set(), f"{error}\n{logs}") from None
         except Finding as finding:
             return played, finding
@@ -102,15 +103,15 @@ class Test:
     def check(self, steps_of, off, seed):
         """The same, but with the second half of a paired run."""
         if not self.arguments.paired:
-            return self.play(steps_of, off, seed)
+            return self.play(self.servers, steps_of, off, seed)
         # Ended series count toward no quota.
-        played, finding = self.play(lambda played: (
+        played, finding = self.play(self.servers, lambda played: (
             step for step in steps_of(played)
             if not (isinstance(step, Quota) and step.setting == "max_series")), off, seed)
         if finding:
             return played, finding
         others = [step for step, _ in played.steps if not isinstance(step, (Retire, Cool))]
-        twin, finding = self.play(lambda _: others, off, seed)
+        twin, finding = self.play(self.paired_servers, lambda _: others, off, seed)
         for own, other in itertools.zip_longest(played.transcript, twin.transcript):
             if own != other:
                 return played, Finding("the paired runs differ", set(),
@@ -166,8 +167,10 @@ class Test:
 
 def play_share(arguments, seeds, old):
     deadline = time.monotonic() + arguments.seconds
-    with Servers(arguments.programs, arguments.nodes, old) as servers:
-        test = Test(arguments, servers)
+    with (Servers(arguments.programs, arguments.nodes, old) as servers,
+          Servers(arguments.programs, arguments.nodes, off="all") if arguments.paired
+          else contextlib.nullcontext() as paired_servers):
+        test = Test(arguments, servers, paired_servers)
         for seed in seeds:
             test.play_seed(seed)
             if test.totals.counts["failed"] or time.monotonic() > deadline or (

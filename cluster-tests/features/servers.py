@@ -11,17 +11,18 @@ import tempfile
 from clients import Client
 from harness import Failure, cloud_mock, s3_server, tail
 from harness.upgrade_cluster import UpgradeCluster
+from testbed import fast_paths
 
 SCRIPTS_PER_CLUSTER = 10  # each leaves kept checkpoints behind
 CHECKPOINT_FILE = re.compile(r"(checkpoint|part)-[0-9a-f]+")
 
 
 class Servers(contextlib.ExitStack):
-    """With 'old', the first node runs those programs."""
+    """With 'old', the first node runs those programs. No node takes the fast paths in 'off'."""
 
-    def __init__(self, programs, count, old=None):
+    def __init__(self, programs, count, old=None, off=""):
         super().__init__()
-        self.programs, self.count, self.old = programs, count, old
+        self.programs, self.count, self.old, self.off = programs, count, old, off
         self.cluster, self.backups, self.cloud = None, None, None
         self.numbers, self.databases, self.script_count = itertools.count(1), [], 0
         self.cluster_stack = contextlib.ExitStack()
@@ -47,8 +48,11 @@ class Servers(contextlib.ExitStack):
         self.cluster, self.backups = cluster, os.path.join(cluster.folder, "backups")
         os.mkdir(self.backups)
         cluster.flags.append(f"--backup-dirs={self.backups}")
+        # A paired run has two mocks, and the environment names only the later one.
+        cluster.variables = {node: {"AWS_ENDPOINT_URL": self.cloud.url, fast_paths.OFF: self.off}
+                             for node in range(self.count)}
         # One node is enough, because all have the same state. The others keep their usual timing.
-        cluster.variables[self.count - 1] = {"TIDEMARK_TEST_AUDIT": "true"}
+        cluster.variables[self.count - 1]["TIDEMARK_TEST_AUDIT"] = "true"
         for node in range(self.count):
             cluster.programs = self.old if self.old and node == 0 else self.programs
             cluster.start(node)

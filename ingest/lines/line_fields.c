@@ -4,6 +4,7 @@
 #include "ingest/lines/line_fields.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "ingest/lines/line_value.h"
 #include "proto/cluster_version.h"
@@ -169,7 +170,7 @@ static bool may_be_usual(const struct draft_column *c)
 static void note_usual(const struct line_fields *fields, struct line_table *t)
 {
     t->usual_count = 0;
-    if (fields->count > USUAL_COUNT_MAX) {
+    if (fields->count > USUAL_COUNT_MAX || !fast_path_take(FAST_PATH_USUAL_FIELDS)) {
         return;
     }
     size_t capacity = t->usual_capacity;

@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "ingest/lines/line_limits.h"
 #include "proto/cluster_version.h"
@@ -84,7 +85,7 @@ struct line_pieces *line_pieces_open(const struct catalog *catalog,
     count = count < LINE_PIECES_MAX ? count : LINE_PIECES_MAX;
     if (count < 2 || options->source != NULL || text.size > LINE_PIECES_TEXT_SIZE_MAX ||
         catalog_cluster_version(catalog) < CLUSTER_VERSION_2 ||
-        counts_series(catalog, options, text.size)) {
+        counts_series(catalog, options, text.size) || !fast_path_take(FAST_PATH_LINE_PIECES)) {
         return NULL;
     }
     struct line_pieces *p = mem_zalloc(sizeof *p);

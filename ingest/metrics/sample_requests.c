@@ -4,6 +4,7 @@
 #include "ingest/metrics/sample_requests.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/short_copy.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
@@ -36,7 +37,8 @@ static bool is_usual_table(const struct table *t)
 bool sample_requests_fit(const struct table *t, const struct metric_write_rows *rows,
                          int64_t *latest_ms)
 {
-    bool fits = is_usual_table(t) && rows->key_size_max <= KEY_SIZE_MAX;
+    bool fits = is_usual_table(t) && rows->key_size_max <= KEY_SIZE_MAX &&
+                fast_path_take(FAST_PATH_SAMPLE_REQUESTS);
     for (size_t tag = METRIC_TAG_JOB; fits && tag <= METRIC_TAG_INSTANCE; tag++) {
         for (size_t i = 0; t->tags[tag].not_null && i < rows->count; i++) {
             /* Only job and instance can be empty. */

@@ -18,6 +18,7 @@
 #include "base/memory_pool.h"
 #include "base/version.h"
 #include "base/work_threads.h"
+#include "io/fast_path_variables.h"
 #include "io/fatal_signal.h"
 #include "io/private_tmp.h"
 #include "node/archive/restore.h"
@@ -396,7 +397,7 @@ int host_program_run(const struct host_program *program)
     struct config *config = &(struct config){0};
     struct err e;
     struct archive_replay_options archive = {.shelf.io = program->io};
-    if (load(program, config, &archive, &e) != ERR_OK) {
+    if (load(program, config, &archive, &e) != ERR_OK || fast_path_variables_load(&e) != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_USAGE;
     }

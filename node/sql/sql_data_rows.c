@@ -3,6 +3,7 @@
  * texts. */
 #include "node/sql/sql_data_rows.h"
 
+#include "base/fast_path.h"
 #include "base/short_copy.h"
 #include "node/sql/sql_limits.h"
 #include "rpc/pg_message.h"
@@ -31,6 +32,9 @@ void sql_data_rows_init(struct sql_data_rows *r, const struct sql_context *c,
     r->count = count;
     r->next = 0;
     r->strip_rows = SQL_DATA_ROWS_PRINTED_MAX / (float_count > 0 ? float_count : 1) / 4 * 4;
+    if (float_count > 0 && !fast_path_take(FAST_PATH_FLOAT_STRIPS)) {
+        r->strip_rows = 0;
+    }
     r->strip_start = 0;
     r->strip_end = 0;
 }

@@ -3,10 +3,12 @@
  * times of local blocks. */
 #include "tsdb/metrics/series_probe.h"
 
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "tsdb/query/series_span.h"
 
 struct series_probe {
+    bool is_off; /* every answer is inconclusive */
     const struct tsdb_view *view;
     struct part_range range;
     struct part_source sources[VGROUP_COUNT];
@@ -19,6 +21,7 @@ struct series_probe *series_probe_open(const struct tsdb_view *v, const struct t
 {
     struct series_probe *p = mem_zalloc(sizeof *p);
     p->view = v;
+    p->is_off = !fast_path_take(FAST_PATH_SERIES_PROBE);
     p->range = (struct part_range){t->id, 0, from > t->time_floor ? from : t->time_floor, until};
     rows_init(&p->times, t, NULL, 0);
     return p;
@@ -59,7 +62,7 @@ bool series_probe_finds(struct series_probe *p, const struct series *s)
 {
     struct part_range *r = &p->range;
     r->series_id = s->id;
-    if (r->from > r->until ||
+    if (p->is_off || r->from > r->until ||
         tombstones_overlap(p->view->version->tombstones, r->table_id, s->id, r->from, r->until)) {
         return false;
     }

@@ -4,6 +4,7 @@
 #include "tsdb/query/group_partition.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "tsdb/query/run_reader.h"
 #include "tsdb/query/series_reader.h"
@@ -75,6 +76,7 @@ struct group_partition *group_partition_new(const struct tsdb_view *v, const str
         s->may_take_blocks = s->may_take_blocks && may_take_blocks(r, &r->aggregates[i]);
         s->counts_only = s->counts_only && counts_filtered_rows(r, &r->aggregates[i]);
     }
+    s->may_take_blocks = s->may_take_blocks && fast_path_take(FAST_PATH_BLOCK_STATISTICS);
     rows_init(&s->rows, r->table, r->positions, r->read_count);
     buckets_init(&s->buckets, r->aggregates, r->aggregate_count, &r->scale);
     s->buckets.size_max /= 2;

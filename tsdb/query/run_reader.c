@@ -4,6 +4,7 @@
 #include "tsdb/query/run_reader.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/idle_memory.h"
 #include "base/mem.h"
 #include "tsdb/codec/column_loops.h"
@@ -95,7 +96,7 @@ static bool is_served(const struct tsdb_view *v, const struct scan_request *r)
 struct run_reader *run_reader_open(const struct tsdb_view *v, const struct scan_request *request,
                                    const struct rows *like)
 {
-    if (!is_served(v, request)) {
+    if (!is_served(v, request) || !fast_path_take(FAST_PATH_COLUMN_CACHE)) {
         return NULL;
     }
     struct run_reader *r = mem_zalloc(sizeof *r + request->sieve_count);

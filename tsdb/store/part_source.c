@@ -4,6 +4,7 @@
 #include "tsdb/store/part_source.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "tsdb/cold/cold_file.h"
 #include "tsdb/store/part_summary.h"
@@ -464,12 +465,13 @@ static enum err_code read_last(struct part_source *s, struct rows *rows, struct 
     bool is_shared = s->block.table_id != 0;
     const struct last_rows_key key = {file->part, file->reopened,
                                       is_shared ? ~s->series_id : s->block_at - 1};
-    if (s->last_rows != NULL && last_rows_find(s->last_rows, &key, rows)) {
+    bool uses_cache = s->last_rows != NULL && fast_path_take(FAST_PATH_LAST_ROWS);
+    if (uses_cache && last_rows_find(s->last_rows, &key, rows)) {
         s->rows_read++;
         return ERR_OK;
     }
     enum err_code code = is_shared ? read_shared(s, rows, e) : read_own(s, true, rows, e);
-    if (code == ERR_OK && s->last_rows != NULL && rows->count == 1) {
+    if (code == ERR_OK && uses_cache && rows->count == 1) {
         last_rows_put(s->last_rows, &key, rows);
     }
     return code;

@@ -4,6 +4,7 @@
  * A single quantile is found by quickselect. Windows that overlap much share two heaps instead: one
  * has the values up to the wanted rank and the other the rest, so the quantile lies between their
  * tops. Each sample enters and leaves the heaps once. */
+#include "base/fast_path.h"
 #include "base/random.h"
 #include "promql/evaluation/promql_evaluation.h"
 
@@ -264,7 +265,8 @@ void promql_slide_quantile(const struct promql_sliding *s)
         total += count;
         count_max = count > count_max ? count : count_max;
     }
-    if (total > SELECTED_OVERLAP_MAX * s->all.samples.count) {
+    if (total > SELECTED_OVERLAP_MAX * s->all.samples.count &&
+        fast_path_take(FAST_PATH_SLIDING_QUANTILES)) {
         slide_heaps(s, count_max);
     } else {
         select_in_windows(s, count_max);

@@ -4,6 +4,7 @@
  * Each slice has its own context, with a part of the memory that is left, and folds consecutive
  * series. The slices are then merged in order. If one runs out of memory, all are dropped, and the
  * statement's thread does the work alone. */
+#include "base/fast_path.h"
 #include "promql/evaluation/promql_evaluation.h"
 #include "sql/core/sql_fork.h"
 
@@ -175,7 +176,7 @@ void promql_fold_in_slices(struct promql_task *t, const struct promql_folding *f
                                    e->request->external_labels);
     e->selected = selector;
     size_t count = count_slices(t, e->stored, period);
-    if (count < 2 || !divide(t, folding, out, count)) {
+    if (count < 2 || !fast_path_take(FAST_PATH_PROMQL_SLICES) || !divide(t, folding, out, count)) {
         folding->fold(t, out);
     }
     e->selected = NULL;

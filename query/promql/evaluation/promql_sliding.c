@@ -10,6 +10,7 @@
  *
  * Nothing is ever subtracted from a summary. So a huge value, an infinity or a NaN has no effect on
  * the windows that do not contain it. */
+#include "base/fast_path.h"
 #include "promql/evaluation/promql_evaluation.h"
 
 /* Like promql_skip_until(), but first tries to advance by *stride, the distance of the last move. */
@@ -97,9 +98,10 @@ void promql_reduce(const struct promql_sliding *s, const struct promql_reducer *
     struct sql_arena *a = s->all.task->scratch;
     struct run run = {s, r, .tail = sql_take(a, r->size), .piece = sql_take(a, r->size)};
     size_t capacity = 0;
+    bool shares = s->count > 1 && fast_path_take(FAST_PATH_SLIDING_WINDOWS);
     for (size_t step = 0, end = 1; step < s->count; step = end++) {
         struct promql_bounds b = s->bounds[step];
-        while (end < s->count && s->bounds[end].first + SHARED_SAMPLES_MIN <= b.end) {
+        while (shares && end < s->count && s->bounds[end].first + SHARED_SAMPLES_MIN <= b.end) {
             end++;
         }
         sql_charge((b.end - b.first + end - step) * SQL_WORK_STEP);

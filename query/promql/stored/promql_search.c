@@ -12,6 +12,7 @@
 
 #include <stdlib.h>
 
+#include "base/fast_path.h"
 #include "sql/core/sql_stop.h"
 
 enum {
@@ -460,7 +461,8 @@ static void search_table(struct searcher *s, const struct table *t)
     }
     /* With frozen buckets, a series without rows in the period may still have samples, so it cannot
      * be skipped. */
-    s->uses_gaps = !promql_has_frozen(c, t, search->period);
+    s->uses_gaps =
+        !promql_has_frozen(c, t, search->period) && fast_path_take(FAST_PATH_SERIES_GAPS);
     promql_search_ended(
         &(struct promql_ended_search){search, s->table, &s->gaps, s->places, examine_ended, s});
     label_search_init(&s->candidates, t, s->gaps.view->index, sql_scan_stop(c));
@@ -468,7 +470,7 @@ static void search_table(struct searcher *s, const struct table *t)
     for (uint32_t i = 0; i < search->matchers.count; i++) {
         narrow_by_values(s, search->matchers.items[i]);
     }
-    if (search->items != NULL && prefers_indexes(s)) {
+    if (search->items != NULL && prefers_indexes(s) && fast_path_take(FAST_PATH_LABEL_WALKS)) {
         list_items(s);
     } else {
         examine_all(s);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Caches the results of an expression over one date column, by day. A large table has few distinct
  * days, and calendar arithmetic is slow. */
+#include "base/fast_path.h"
 #include "sql/executor/repeats.h"
 #include "sql/types/sql_numeric.h"
 
@@ -37,7 +38,8 @@ static struct sql_day_result *slots_of(struct sql_run *run, const struct sql_exp
     struct sql_expr_state *state = &run->states[e->id];
     size_t size = DAY_SLOTS * sizeof *state->days;
     if (state->days == NULL && count >= ROWS_MIN &&
-        size < sql_memory_left(run->context) / MEMORY_PART) {
+        size < sql_memory_left(run->context) / MEMORY_PART &&
+        fast_path_take(FAST_PATH_DAY_RESULTS)) {
         state->days = sql_new(&run->arena, DAY_SLOTS, sizeof *state->days);
         state->days[0].day = 1;
     }

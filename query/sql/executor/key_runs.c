@@ -3,6 +3,7 @@
  *
  * It compares the columns that the expressions read, and does not evaluate them. A scan returns
  * long runs of one series and one bucket of time, so a key is computed and hashed once for each. */
+#include "base/fast_path.h"
 #include "sql/executor/executor.h"
 #include "sql/planner/push_down.h"
 
@@ -21,6 +22,7 @@ void sql_run_finder_init(struct sql_run_finder *f, struct sql_operator *op, stru
                          struct sql_list buckets)
 {
     *f = (struct sql_run_finder){.op = op, .buckets = buckets};
+    f->every_row = keys.count > 0 && !fast_path_take(FAST_PATH_KEY_RUNS);
     for (uint32_t i = 0; i < keys.count; i++) {
         add_inputs(f, &op->arena, keys.items[i]);
     }

@@ -5,6 +5,7 @@
  * column, find an entry with that hash, and compare each column. Only new keys and collisions are
  * then handled row by row. Keys that are numbers have two shortcuts before that, and of
  * repeated texts only the first is looked up. Integers that lie close together use key_array.h. */
+#include "base/fast_path.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/key_array.h"
 #include "sql/executor/repeats.h"
@@ -571,6 +572,7 @@ static void choose_form(struct sql_key_table *t, const struct sql_vector *keys, 
                         size_t count)
 {
     if (t->keys.width == 1 && sql_type_storage(t->keys.columns[0].type) == SQL_AS_INTEGER &&
+        fast_path_take(FAST_PATH_KEY_ARRAY) &&
         sql_key_array_prepare(t, skip_rows(keys[0], first), count)) {
         sql_free(t->keys.arena.context, t->entries);
         t->entries = NULL;

@@ -2,6 +2,7 @@
 /* Stores the rows of a scan that runs many times, and answers its later runs from them. */
 #include "sql/executor/repeated_scan.h"
 
+#include "base/fast_path.h"
 #include "sql/executor/match_index.h"
 #include "sql/executor/spill/sql_spill.h"
 
@@ -134,7 +135,7 @@ const struct sql_plan *sql_plan_for_run(struct sql_run *run, const struct sql_pl
     if (s == NULL) {
         site->cache = s = sql_new(&run->arena, 1, sizeof *s);
         site->release = release;
-        if (separate(s, &run->arena, plan, scan)) {
+        if (separate(s, &run->arena, plan, scan) && fast_path_take(FAST_PATH_REPEATED_SCAN)) {
             build_index(s, run);
         }
     }

@@ -3,6 +3,8 @@
  * evaluated only once for each group. */
 #include "sql/executor/repeats.h"
 
+#include "base/fast_path.h"
+
 enum {
     SLOT_BITS = 11,
     SLOT_COUNT = 1 << SLOT_BITS,
@@ -87,7 +89,8 @@ static bool group_by_address(const union sql_value *values, size_t count, size_t
 bool sql_find_repeats(const struct sql_vector *vectors, size_t width, size_t count,
                       struct sql_repeats *out)
 {
-    if (count < SQL_REPEATS_ROWS_MIN || count > SQL_LIMIT_BATCH_ROWS) {
+    if (count < SQL_REPEATS_ROWS_MIN || count > SQL_LIMIT_BATCH_ROWS ||
+        !fast_path_take(FAST_PATH_REPEATS)) {
         return false;
     }
     struct search s;

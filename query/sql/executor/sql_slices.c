@@ -3,6 +3,7 @@
  * and merges their results. sql_slices.h explains the scheme. */
 #include "sql/executor/sql_slices.h"
 
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "sql/core/sql_fork.h"
 #include "sql/core/sql_guard.h"
@@ -320,7 +321,7 @@ static void consider(struct sql_slices *s, struct sql_operator *op, const struct
         return;
     }
     s->is_decided = true;
-    if (is_safe(op, input)) {
+    if (is_safe(op, input) && fast_path_take(FAST_PATH_SQL_SLICES)) {
         divide(s, op, r, (struct slice){at.next, at.end}, count <= left ? count : left + 1);
     }
 }

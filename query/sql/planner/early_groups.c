@@ -5,6 +5,7 @@
 
 #include <math.h>
 
+#include "base/fast_path.h"
 #include "sql/functions/sql_state.h"
 #include "sql/planner/joins/join_planning.h"
 
@@ -280,7 +281,7 @@ void sql_group_early(struct sql_program *p, struct sql_plan *aggregation)
             best = at;
         }
     }
-    if (best.join_count > 0) {
+    if (best.join_count > 0 && fast_path_take(FAST_PATH_EARLY_GROUPS)) {
         split(&best, aggregation);
     }
 }

@@ -3,6 +3,7 @@
  * the arguments, the other side is joined afterwards and runs once:
  *
  *   a, b JOIN LATERAL f(a) ON c   ──►   (a, LATERAL f(a)) JOIN b ON c */
+#include "base/fast_path.h"
 #include "sql/planner/push_down.h"
 
 static bool reads_slots(struct sql_plan *plan)
@@ -27,7 +28,8 @@ struct sql_plan *sql_lift_from_lateral(struct sql_program *p, struct sql_plan *j
     /* The conditions of the nested join cannot refer to the left input of the enclosing lateral
      * join. */
     bool lifts_right = !reads_slots(inner->right);
-    if (!lifts_right && (inner->join != SQL_JOIN_INNER || reads_slots(inner->left))) {
+    if ((!lifts_right && (inner->join != SQL_JOIN_INNER || reads_slots(inner->left))) ||
+        !fast_path_take(FAST_PATH_LATERAL_LIFTS)) {
         return NULL;
     }
     struct sql_plan *lateral =

@@ -2,6 +2,7 @@
 /* Joins time series on their tags and their time in stored order, which needs no memory.
  *
  * The plan gets a sort below each input, and push_order.c then leaves these sorts to the scans. */
+#include "base/fast_path.h"
 #include "sql/planner/push_down.h"
 #include "tsdb/query/key_indexing.h"
 
@@ -150,7 +151,7 @@ void sql_choose_merge(struct sql_program *p, struct sql_plan *join)
     if (swaps) {
         time = find_merge(p, right, left);
     }
-    if (time == SIZE_MAX) {
+    if (time == SIZE_MAX || !fast_path_take(FAST_PATH_MERGE_JOINS)) {
         return;
     }
     struct sql_plan old = *join;

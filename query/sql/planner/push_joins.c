@@ -2,6 +2,7 @@
 /* Passes the key values of a join's smaller input to the scans of its other input, which then skip
  * the series, times and rows that cannot match. A runtime filter above such a scan drops further
  * rows, and works even if there are too many keys for the scan. */
+#include "base/fast_path.h"
 #include "sql/planner/joins/join_planning.h"
 #include "sql/planner/joins/range_bounds.h"
 
@@ -209,7 +210,7 @@ static void pass_keys(struct sql_program *p, struct sql_plan *join, enum sql_key
 void sql_push_join_keys(struct sql_program *p, struct sql_plan *join)
 {
     if (join->values.count == 0 || join->join == SQL_JOIN_FULL ||
-        !sql_continue(p->arena->context)) {
+        !sql_continue(p->arena->context) || !fast_path_take(FAST_PATH_JOIN_KEYS)) {
         return;
     }
     double left = sql_estimate_rows(p, join->left);
@@ -251,7 +252,8 @@ static void pass_filters(struct sql_program *p, struct sql_plan *join, bool to_r
                             .test = {.join = join, .key = i},
                             .type = sql_expr_at(keys, i)->type,
                             .is_filter = true};
-        if (!has_all_keys(p, to_right ? join->left : join->right, keys.items[i])) {
+        if (!has_all_keys(p, to_right ? join->left : join->right, keys.items[i]) &&
+            fast_path_take(FAST_PATH_KEY_FILTERS)) {
             pass_key(&s, to_right ? &join->right : &join->left, keys.items[i]);
         }
         join->filtered_keys |= s.has_arrived ? 1U << i : 0;

@@ -2,6 +2,7 @@
 /* Chooses the declared keys and indexes by which the scan of an ordinary table finds or orders its
  * rows. There are no statistics. The scan counts the candidates when it runs, and reads the whole
  * table if they are many. */
+#include "base/fast_path.h"
 #include "sql/planner/push_down.h"
 #include "tsdb/query/key_indexing.h"
 
@@ -134,7 +135,8 @@ static void add_access(struct sql_program *p, struct sql_scan *scan, struct sql_
 void sql_choose_keys(struct sql_program *p, struct sql_plan *scan)
 {
     scan->scan.keys = (struct sql_list){0};
-    if (!may_use_keys(scan) || scan->scan.pushed.count + scan->scan.listed.count == 0) {
+    if (!may_use_keys(scan) || scan->scan.pushed.count + scan->scan.listed.count == 0 ||
+        !fast_path_take(FAST_PATH_INDEX_SCANS)) {
         return;
     }
     struct sql_key_access own = best_access(p, &scan->scan, false);
@@ -192,11 +194,12 @@ bool sql_push_key_order(struct sql_program *p, struct sql_plan *sort)
         return false;
     }
     const struct constraint *k = find_ordered(scan->scan.table, sql_info(p, key.value)->source);
-    if (k != NULL) {
-        scan->scan.key_order = (struct sql_key_order){k, key};
-        scan->limit = sort->limit;
-        scan->offset = sort->offset;
-        sort->ordered_scan = scan;
+    if (k == NULL || !fast_path_take(FAST_PATH_INDEX_SCANS)) {
+        return false;
     }
-    return k != NULL;
+    scan->scan.key_order = (struct sql_key_order){k, key};
+    scan->limit = sort->limit;
+    scan->offset = sort->offset;
+    sort->ordered_scan = scan;
+    return true;
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Recognizes plans whose result can contain only the newest row of each series, and makes the scan
  * return just those rows. The rest of the plan is unchanged. */
+#include "base/fast_path.h"
 #include "sql/planner/push_down.h"
 
 static bool is_one(const struct sql_expr *e)
@@ -113,7 +114,7 @@ void sql_push_newest(struct sql_program *p, struct sql_plan *plan)
 {
     struct sql_plan *input = find_input(p, plan);
     struct sql_plan *scan = input != NULL ? sql_scan_below(input) : NULL;
-    if (scan != NULL) {
+    if (scan != NULL && fast_path_take(FAST_PATH_NEWEST_ROWS)) {
         scan->scan.newest = true;
         scan->scan.newest_of_all =
             plan->kind == SQL_PLAN_LIMIT && sorts_by_time_first(p, plan->left);

@@ -2,6 +2,7 @@
 /* Recognizes plans that keep only the first rows of each group, and adds a top-N step
  * (SQL_PLAN_TOP) that drops most other rows before they are sorted and numbered. The rest of the
  * plan is unchanged. */
+#include "base/fast_path.h"
 #include "sql/planner/push_down.h"
 
 /* Whether the top-N step can rank values of this type. */
@@ -22,7 +23,8 @@ static void add_top(struct sql_program *p, struct sql_plan *plan, struct sql_lis
         return;
     }
     struct sql_plan step = {.values = keys, .order = order};
-    if ((sql_plan_traits(&step) & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0) {
+    if ((sql_plan_traits(&step) & (SQL_HAS_VOLATILE | SQL_HAS_SUBQUERY)) == 0 &&
+        fast_path_take(FAST_PATH_TOP_ROWS)) {
         above->left = sql_plan_new(p, SQL_PLAN_TOP, above->left, NULL);
         above->left->values = keys;
         above->left->order = order;

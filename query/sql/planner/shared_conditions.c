@@ -2,6 +2,7 @@
 /* Collects the filters above the readers of a WITH query, and derives what they have in common. */
 #include "sql/planner/shared_conditions.h"
 
+#include "base/fast_path.h"
 #include "sql/core/sql_guard.h"
 #include "sql/planner/joins/join_planning.h"
 
@@ -116,7 +117,8 @@ struct sql_list sql_shared_conditions(struct sql_program *p, struct sql_plan *wi
         return conditions;
     }
     find_readers(&s, with->left);
-    if (s.needs_all || s.filters.count > READERS_MAX) {
+    if (s.needs_all || s.filters.count > READERS_MAX ||
+        !fast_path_take(FAST_PATH_SHARED_CONDITIONS)) {
         return conditions;
     }
     for (uint32_t i = 0; i < s.shared->columns.count; i++) {

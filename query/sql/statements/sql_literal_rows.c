@@ -5,6 +5,7 @@
 
 #include <strings.h>
 
+#include "base/fast_path.h"
 #include "base/text/ascii.h"
 #include "sql/types/sql_text.h"
 
@@ -199,7 +200,7 @@ static bool check_row(struct sql_arena *a, struct scanner *s, struct sql_literal
 
 const struct sql_literal_rows *sql_literal_rows_parse(struct sql_parser *p)
 {
-    if (!sql_at(p, "values")) {
+    if (!sql_at(p, "values") || !fast_path_take(FAST_PATH_LITERAL_ROWS)) {
         return NULL;
     }
     struct sql_literal_rows *rows = sql_new(p->arena, 1, sizeof *rows);

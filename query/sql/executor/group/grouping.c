@@ -6,6 +6,7 @@
  * and forgotten when the next cluster starts. Only the last cluster of a table may overflow, so the
  * clusters keep their order. If the groups are expected to spill, the operator first looks for such
  * an order in the rows themselves (ascent.c). */
+#include "base/fast_path.h"
 #include "sql/core/sql_check.h"
 #include "sql/executor/group/groups.h"
 #include "sql/executor/sql_slices.h"
@@ -422,7 +423,7 @@ static void look_for_clusters(struct grouping *g)
     struct sql_operator *op = &g->op;
     size_t key = sql_ascent_key(op);
     if (g->clusters.count > 0 || key == SIZE_MAX || op->plan->had_no_estimate ||
-        !would_spill(g, op->plan->rows)) {
+        !would_spill(g, op->plan->rows) || !fast_path_take(FAST_PATH_ASCENT)) {
         return;
     }
     struct sql_slices unused = g->slices;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides whether a hash join gets a match index, and gives it the rows of the inputs. */
+#include "base/fast_path.h"
 #include "sql/executor/join/joins.h"
 #include "sql/executor/match_index.h"
 #include "sql/planner/joins/range_bounds.h"
@@ -24,7 +25,8 @@ const struct sql_match_index *sql_join_index_matches(struct sql_arena *a,
 {
     const struct sql_operator *join = build->join;
     if (!may_pay(build, key_count) || join->run->program->has_effects ||
-        a->context->settings->rewrites_off || sql_failed(a->context)) {
+        a->context->settings->rewrites_off || sql_failed(a->context) ||
+        !fast_path_take(FAST_PATH_MATCH_INDEX)) {
         return NULL;
     }
     struct sql_list columns = {.items = build->values.items + build->key_count,

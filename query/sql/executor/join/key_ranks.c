@@ -4,6 +4,7 @@
 #include "sql/executor/join/key_ranks.h"
 
 #include "base/cpu.h"
+#include "base/fast_path.h"
 #include "sql/core/sql_guard.h"
 #include "tsdb/codec/column_loops.h"
 
@@ -68,7 +69,7 @@ size_t sql_key_ranks_size(const struct sql_rows *rows, uint64_t span)
     const struct sql_rows_column *keys = &rows->columns[0];
     bool suits = rows->count >= ROWS_MIN && !keys->has_nulls &&
                  sql_type_storage(keys->type) == SQL_AS_INTEGER &&
-                 span / BITS_PER_ROW_MAX < rows->count;
+                 span / BITS_PER_ROW_MAX < rows->count && fast_path_take(FAST_PATH_KEY_RANKS);
     return suits ? (((span + 1) / WORD_BITS) + 1) * sizeof(struct sql_rank_word) : 0;
 }
 

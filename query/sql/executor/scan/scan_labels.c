@@ -5,6 +5,7 @@
  *   tag::jsonb @> '{"name": "value"}'
  *
  * The conditions are still evaluated for each candidate. */
+#include "base/fast_path.h"
 #include "sql/core/sql_guard.h"
 #include "sql/core/sql_stop.h"
 #include "sql/executor/scan/scans.h"
@@ -166,7 +167,7 @@ void sql_narrow_by_labels(struct sql_operator *op, struct tsdb_query *query)
     for (uint32_t i = 0; i < op->plan->conditions.count; i++) {
         add_condition(&f, op->plan->conditions.items[i]);
     }
-    if (f.term_count == 0) {
+    if (f.term_count == 0 || !fast_path_take(FAST_PATH_SCAN_LABELS)) {
         return;
     }
     for (size_t i = 0; i < query->tag_filter_count; i++) {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gives the storage engine prefilters ("sieves") for rows that the filters above the scan would
  * drop anyway. A sieve passes only the keys of a join, or the texts of an IN list. */
+#include "base/fast_path.h"
 #include "sql/executor/scan/scans.h"
 
 enum { TEXTS_MAX = 16 }; /* longest text list for a sieve, which compares each text in turn */
@@ -75,7 +76,7 @@ void sql_scan_sieves(struct sql_operator *op, const size_t *places, struct tsdb_
 {
     const struct sql_scan *scan = &op->plan->scan;
     size_t count = scan->key_filters.count + scan->listed.count;
-    if (count == 0 || op->run->program->is_volatile) {
+    if (count == 0 || op->run->program->is_volatile || !fast_path_take(FAST_PATH_SCAN_SIEVES)) {
         return;
     }
     struct sieves s = {op, places, sql_new(&op->arena, count, sizeof *s.items),

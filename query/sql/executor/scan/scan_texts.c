@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Turns the string handles of a scan into values. Equal short texts get one address while there are
  * few different ones, so that later operators can compare addresses (executor/repeats.h). */
+#include "base/fast_path.h"
 #include "base/hash.h"
 #include "sql/executor/repeats.h"
 #include "sql/executor/scan/scans.h"
@@ -66,7 +67,9 @@ const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
                                       const uint64_t *handles, size_t count)
 {
     union sql_value *values = sql_take(a, count * sizeof *values);
-    size_t first = count >= SQL_REPEATS_ROWS_MIN ? share_texts(a, heap, handles, count, values) : 0;
+    size_t first = count >= SQL_REPEATS_ROWS_MIN && fast_path_take(FAST_PATH_SHARED_TEXTS)
+                       ? share_texts(a, heap, handles, count, values)
+                       : 0;
     struct bytes *texts = sql_take(a, (count - first) * sizeof *texts);
     for (size_t row = first; row < count; row++) {
         texts[row - first] = string_handle_text(heap, handles[row]);

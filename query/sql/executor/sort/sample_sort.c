@@ -2,6 +2,7 @@
 /* A stable, parallel, in-memory sample sort. sample_sort.h describes its phases. */
 #include "sql/executor/sort/sample_sort.h"
 
+#include "base/fast_path.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/sort/sort_keys.h"
 
@@ -293,7 +294,8 @@ struct sample_sort *sample_sort_open(struct sql_arena *arena, struct sql_rows *r
     if (sql_failed(s->context)) {
         return s;
     }
-    if (is_worth_classes(s) && sql_memory_left(s->context) >= classified_size(rows->count)) {
+    if (is_worth_classes(s) && sql_memory_left(s->context) >= classified_size(rows->count) &&
+        fast_path_take(FAST_PATH_SAMPLE_SORT)) {
         classify_rows(s, arena);
     } else {
         s->order = sql_take(arena, rows->count * sizeof *s->order);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs LEFT JOIN ... WHERE x IS NULL as an anti join, which stops at a row's first partner. The
  * join keeps its right columns, and outputs nulls in them. */
+#include "base/fast_path.h"
 #include "sql/planner/joins/join_planning.h"
 
 static bool is_declared_not_null(const struct sql_program *p, const struct sql_plan *input,
@@ -62,7 +63,8 @@ void sql_find_anti_join(struct sql_program *p, const struct sql_plan *plan)
         return;
     }
     for (uint32_t i = 0; i < plan->conditions.count; i++) {
-        if (drops_all_pairs(p, join, plan->conditions.items[i])) {
+        if (drops_all_pairs(p, join, plan->conditions.items[i]) &&
+            fast_path_take(FAST_PATH_ANTI_JOINS)) {
             join->test = SQL_TEST_ANTI;
         }
     }

@@ -9,6 +9,8 @@
 
 #include <math.h>
 
+#include "base/fast_path.h"
+
 struct batcher {
     struct sql_program *program;
     struct sql_expr subquery; /* its arguments are the columns that hold them at the current step */
@@ -161,7 +163,8 @@ static bool should_join(struct batcher *b, const struct sql_outer_input *outer,
     b->is_open = range == NULL || !range->is_closed;
     bool skips_rows = b->nearest == 0 && (b->has_limit || (b->has_aggregate && b->is_open));
     return sql_join_beats_lookups(
-        p, outer, (struct sql_lookup){b->core, lifted.inner_keys, range, skips_rows});
+               p, outer, (struct sql_lookup){b->core, lifted.inner_keys, range, skips_rows}) &&
+           fast_path_take(FAST_PATH_BATCHED_SUBQUERIES);
 }
 
 /* --- the core --- */

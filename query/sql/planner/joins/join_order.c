@@ -6,6 +6,7 @@
  * it greedily joins the two connected trees whose result is smallest. */
 #include <math.h>
 
+#include "base/fast_path.h"
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/planner/joins/join_graph.h"
@@ -301,7 +302,8 @@ static struct sql_plan *build(const struct sql_join_graph *g, const struct tree 
 struct sql_plan *sql_order_joins(struct sql_program *p, struct sql_plan *top,
                                  struct sql_list conditions)
 {
-    if (!sql_join_can_move(top) || sql_tree_is_unstable(p, top)) {
+    if (!sql_join_can_move(top) || sql_tree_is_unstable(p, top) ||
+        !fast_path_take(FAST_PATH_JOIN_ORDER)) {
         return NULL;
     }
     struct sql_join_graph *g = sql_join_graph_new(p, top, conditions);

@@ -6,6 +6,7 @@
  *
  * A condition that may fail stays in its branch, where other conditions may protect it from the
  * error. */
+#include "base/fast_path.h"
 #include "sql/planner/joins/join_planning.h"
 
 enum { BRANCH_SIZE_MAX = 1024 }; /* nodes of an expression */
@@ -66,7 +67,7 @@ static void factor(struct sql_program *p, struct sql_expr *e, struct sql_list *o
     struct sql_list branches = {0};
     split_branches(p, e, &branches);
     struct sql_list common = common_conditions(p, branches);
-    if (common.count == 0) {
+    if (common.count == 0 || !fast_path_take(FAST_PATH_OR_CONDITIONS)) {
         sql_list_add(p->arena, out, e);
         return;
     }
@@ -118,5 +119,7 @@ struct sql_expr *sql_implied_condition(struct sql_program *p, const struct sql_e
             return NULL;
         }
     }
-    return parts.count > 0 ? sql_connect(p, e->kind, parts) : NULL;
+    return parts.count > 0 && fast_path_take(FAST_PATH_OR_CONDITIONS)
+               ? sql_connect(p, e->kind, parts)
+               : NULL;
 }

@@ -6,6 +6,7 @@
  * bounds that are weaker than their condition. */
 #include "sql/planner/joins/range_bounds.h"
 
+#include "base/fast_path.h"
 #include "sql/planner/joins/join_planning.h"
 
 enum { CANDIDATES_MAX = 16, CONDITION_SIZE_MAX = 256 };
@@ -323,7 +324,7 @@ struct sql_range *sql_find_range(struct sql_program *p, struct sql_list conditio
             ((struct sql_range_bound *)f.bounds.items[named])->condition = e;
         }
     }
-    if (f.bounds.count == 0) {
+    if (f.bounds.count == 0 || !fast_path_take(FAST_PATH_RANGE_JOINS)) {
         return NULL;
     }
     struct sql_range *range = sql_take(p->arena, sizeof *range);

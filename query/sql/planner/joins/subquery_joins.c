@@ -12,6 +12,7 @@
  * fail or be volatile. A subquery stays if an index makes it cheaper for the expected outer rows. */
 #include <math.h>
 
+#include "base/fast_path.h"
 #include "sql/planner/joins/batched_subqueries.h"
 #include "tsdb/catalog/series.h"
 
@@ -86,7 +87,7 @@ static bool begin(struct sql_program *p, struct core *c, struct sql_outer_input 
             return false;
         }
     }
-    return !sql_is_unstable(p, e);
+    return !sql_is_unstable(p, e) && fast_path_take(FAST_PATH_SUBQUERY_JOINS);
 }
 
 /* --- whether a join is cheaper --- */
