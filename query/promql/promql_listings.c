@@ -205,10 +205,12 @@ struct sql_list promql_list(struct promql_exchange *x, const struct promql_listi
         const struct sql_list *matchers = selectors.items[i];
         promql_search(&(struct promql_search){c, *matchers, l.period, consider, &l,
                                               listed == PROMQL_LABEL_SETS ? NULL : &items});
+        /* The next selector may find the same series. A reading that had it twice would give all
+         * rows to the first, and note a gap for the second. */
+        read_pending(&l);
     }
     sql_undo_pop(&undo);
     close_probes(&l);
-    read_pending(&l);
     sql_arena_deinit(&l.scratch);
     if (listed != PROMQL_LABEL_SETS) {
         sort_texts(&l.items);

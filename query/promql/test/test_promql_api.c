@@ -75,6 +75,19 @@ TEST(promql_api, lists_have_only_series_with_samples_in_the_period)
     promql_fixture_close(&f);
 }
 
+/* The deleted row makes the list scan the series. */
+TEST(promql_api, a_series_that_two_selectors_list_stays_visible)
+{
+    static const char owner[] = DATA("[{'__name__':'owner','pod':'a','team':'x'}]");
+    struct promql_fixture f;
+    promql_fixture_open(&f);
+    EXPECT_RUN(f.client, "CHECKPOINT", "CHECKPOINT");
+    EXPECT_RUN(f.client, "DELETE FROM samples WHERE time = to_timestamp(60)", "DELETE 8");
+    EXPECT_STR(PROMQL_ASK(&f, "series", {"match[]", "{team='x'}"}, {"match[]", "owner"}), owner);
+    EXPECT_STR(PROMQL_ASK(&f, "series", {"match[]", "owner"}), owner);
+    promql_fixture_close(&f);
+}
+
 TEST(promql_api, metadata_lists_each_description)
 {
     struct promql_fixture f;
