@@ -14,6 +14,8 @@
 /* libyaml takes quadratic time for deep nesting and for many anchors. */
 enum { DEPTH_MAX = 32, ANCHORS_MAX = 1000, KEYS_MAX = 128, MERGES_MAX = 128 };
 enum { NUMBER_SIZE_MAX = 64 };
+/* Aliases can repeat lists within lists, so the size of a file does not bound its walk. */
+enum { ITEMS_MAX = 100 * 1000 };
 
 /* The first error stays, and the walk then ends early. */
 struct reader {
@@ -21,6 +23,7 @@ struct reader {
     struct buf *out;
     yaml_document_t document;
     struct err error;
+    size_t item_count; /* of all lists, so far */
     size_t error_line; /* from 1; 0: the error has none */
 };
 
@@ -153,6 +156,8 @@ static const yaml_node_t *item_at(struct reader *r, const yaml_node_t *list, siz
 {
     if (list != NULL && list->type != YAML_SEQUENCE_NODE) {
         fail(r, list, "expected a list", "");
+    } else if (list != NULL && ++r->item_count > ITEMS_MAX) {
+        fail(r, list, "the lists have too many items; split the file", "");
     }
     if (list == NULL || r->error.code != ERR_OK ||
         list->data.sequence.items.start + i == list->data.sequence.items.top) {
@@ -306,11 +311,16 @@ static void put_group(struct reader *r, const yaml_node_t *n)
     buf_printf(r->out, "%s", count > 0 ? ")" : "");
 }
 
-static void put_document(struct reader *r, const yaml_node_t *root)
+static void put_groups(struct reader *r, const yaml_node_t *root)
 {
     struct fields top = {0};
     add_fields(r, &top, root);
-    const yaml_node_t *n = get(r, &top, "spec");
+    const yaml_node_t *n = get(r, &top, "kind");
+    if (n != NULL && get(r, &top, "spec") == NULL) {
+        fail(r, n, "expected a PrometheusRule with the key spec, but found the kind ",
+             text_of(r, n));
+    }
+    n = get(r, &top, "spec");
     if (n != NULL) {
         top.count = 0;
         add_fields(r, &top, n);
@@ -318,6 +328,23 @@ static void put_document(struct reader *r, const yaml_node_t *root)
     check_keys(r, &top, (const char *const[]){"groups", NULL});
     for (size_t i = 0; (n = item_at(r, get(r, &top, "groups"), i)) != NULL; i++) {
         put_group(r, n);
+    }
+}
+
+/* kubectl prints several resources as a List, and the API server as a PrometheusRuleList. */
+static void put_document(struct reader *r, const yaml_node_t *root)
+{
+    struct fields top = {0};
+    add_fields(r, &top, root);
+    const yaml_node_t *n = get(r, &top, "kind");
+    const char *kind = n != NULL ? text_of(r, n) : "";
+    if (strcmp(kind, "List") != 0 && strcmp(kind, "PrometheusRuleList") != 0) {
+        put_groups(r, root);
+        return;
+    }
+    check_keys(r, &top, (const char *const[]){"apiVersion", "kind", "metadata", "items", NULL});
+    for (size_t i = 0; (n = item_at(r, get(r, &top, "items"), i)) != NULL; i++) {
+        put_groups(r, n);
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Translates a rule file of Prometheus, or a PrometheusRule of its operator, into the groups of the
+/* Translates a rule file of Prometheus, or PrometheusRules of its operator, into the groups of the
  * statement CREATE RULES. The node checks the queries, durations and templates. */
 #ifndef TIDEMARK_CLI_RULES_RULE_FILE_H
 #define TIDEMARK_CLI_RULES_RULE_FILE_H

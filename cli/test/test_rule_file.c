@@ -20,6 +20,33 @@ TEST(rule_file, a_rule_of_the_operator_overrides_the_labels_of_its_group)
         "GROUP 'g' (ALERT 'A' NOTIFY ops LABELS ('a' = 'it''s', 'b' = '2') AS PROMQL 'up')");
 }
 
+TEST(rule_file, a_list_of_resources_is_one_file)
+{
+    expect_result(
+        "apiVersion: v1\nkind: List\nmetadata: {}\nitems:\n"
+        "- {kind: PrometheusRule, spec: {groups: [{name: g, rules: [{record: a, expr: x}]}]}}\n"
+        "- {spec: {groups: [{name: h, rules: [{record: b, expr: y}]}]}}",
+        "GROUP 'g' (RECORD 'a' AS PROMQL 'x'), GROUP 'h' (RECORD 'b' AS PROMQL 'y')");
+    expect_result("kind: List\nitems:\n- {kind: ConfigMap}", "found the kind ConfigMap");
+    expect_result("kind: PrometheusRuleList\nitem: []", "line 2: unknown key item");
+}
+
+TEST(rule_file, aliases_cannot_multiply_the_walk)
+{
+    static const char *const items[] = {"~", "*g", "*i"};
+    struct buf text = {0};
+    buf_printf(&text, "{kind: List, items: [&i {groups: [&g {rules: [~");
+    for (size_t level = 0; level < 3; level++) {
+        for (size_t i = 0; i < 100; i++) {
+            buf_printf(&text, ", %s", items[level]);
+        }
+        buf_printf(&text, "]}");
+    }
+    buf_put_u8(&text, 0);
+    expect_result((const char *)text.data, "too many items");
+    buf_deinit(&text);
+}
+
 TEST(rule_file, a_mistake_names_its_line)
 {
     expect_result("groups:\n- name: g\n  rules:\n  - alert: A", "line 4: missing key expr");
