@@ -129,6 +129,18 @@ class Nodes(AlertCase):
         sleeper.close()
         self.message("busy", "resolved")
 
+    def test_the_trial_run_of_a_new_rule_has_the_time_limit_of_its_runs(self):
+        self.start()
+        create = ("CREATE ALERT a EVERY 1s PAUSED AS SELECT count(*) AS value "
+                  "FROM generate_series(1, 1000000000000) n WHERE md5(n::text) = ''")
+        self.sql("ALTER DATABASE defaultdb SET statement_timeout = 100")
+        self.refused(create, "statement timeout")
+        self.sql("SET statement_timeout = 0; ALTER DATABASE defaultdb RESET statement_timeout")
+        self.sql(create)
+        self.assertEqual(self.notices, 'rule "a" will fail while its query takes more than 10 s; '
+                                       "narrow the query")
+        self.shown("SHOW RULES", name="a")
+
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])
         nodes.variables[0] = {"TIDEMARK_WEBHOOK": f"lone=http://{nodes.https[0]}/"}

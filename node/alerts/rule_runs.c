@@ -4,7 +4,6 @@
  * continuous query stores its rows itself.
  *
  *   READY ──► QUERYING ──► WRITING ──► READY for the next rule */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -14,8 +13,6 @@
 #include "node/sql/sql_server.h"
 #include "sql/session/sql_language.h"
 #include "tsdb/access/access.h"
-
-enum { TIMEOUT_MS_MIN = 10 * 1000, TIMEOUT_MS_MAX = 60 * 1000 };
 
 /* The longest pauses of a continuous query: between looks at its progress, and after a failure. */
 enum { LOOK_MS = 60 * 1000, RETRY_MS = 10 * 1000 };
@@ -99,9 +96,7 @@ static void run_task(struct sql_task *t)
     const struct rule *r = rule_of(run);
     const struct rule_query *q = &run->query;
     char timeout[24];
-    int64_t timeout_ms = r->every_ms > TIMEOUT_MS_MIN ? r->every_ms : TIMEOUT_MS_MIN;
-    (void)snprintf(timeout, sizeof timeout, "%" PRId64,
-                   timeout_ms < TIMEOUT_MS_MAX ? timeout_ms : TIMEOUT_MS_MAX);
+    (void)snprintf(timeout, sizeof timeout, "%u", rule_timeout_ms(r));
     const struct sql_startup_parameter parameters[] = {{"database", r->database},
                                                        {"application_name", "rule"},
                                                        {"default_transaction_read_only", "on"},

@@ -113,6 +113,12 @@ int64_t rule_sample_ms(const struct rule *r, int64_t run_ms)
     return time_ms % 2 == 0 ? time_ms : time_ms - 1;
 }
 
+unsigned rule_timeout_ms(const struct rule *r)
+{
+    int64_t ms = r->every_ms > RULE_TIMEOUT_MS_MIN ? r->every_ms : RULE_TIMEOUT_MS_MIN;
+    return ms < RULE_TIMEOUT_MS_MAX ? (unsigned)ms : RULE_TIMEOUT_MS_MAX;
+}
+
 size_t rule_alerts_max(const struct rule *r)
 {
     return r->limit > 0 ? (size_t)r->limit : RULE_ALERTS_MAX;

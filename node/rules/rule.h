@@ -24,6 +24,8 @@ enum {
     RULE_EVERY_MS = 60 * 1000,
     RULE_CONTINUOUS_EVERY_MS_MIN = 1000,
     RULE_OFFSET_MS = 30 * 1000,
+    RULE_TIMEOUT_MS_MIN = 10 * 1000,
+    RULE_TIMEOUT_MS_MAX = 60 * 1000,
 };
 
 struct rule {
@@ -68,6 +70,8 @@ uint64_t rule_group_key(const struct rule *r);
 /* Returns the time at which a run evaluates PromQL and records its samples. It is even, and stale
  * markers take the millisecond before it. So a marker never replaces the sample of any rule. */
 int64_t rule_sample_ms(const struct rule *r, int64_t run_ms);
+/* Returns how long a run may take. */
+unsigned rule_timeout_ms(const struct rule *r);
 /* Returns how many alerts the rule may have. */
 size_t rule_alerts_max(const struct rule *r);
 

@@ -3,10 +3,39 @@
 #include "node/rules/rule_load.h"
 
 #include "node/rules/rule_store.h"
+#include "sql/core/sql_strings.h"
+#include "sql/session/sql_confinement.h"
 
 #define WARN(x, ...) sql_session_notice((x)->session, "WARNING", SQLSTATE_WARNING, __VA_ARGS__)
 
 enum { QUOTED_SIZE_MAX = 100 };
+
+bool rule_load_try(struct sql_execution *x, struct rule_query *q, struct tsdb_view *view,
+                   bool is_imported)
+{
+    const struct sql_settings *s = x->context->settings;
+    const struct rule *r = q->rule;
+    char shortfall[SQL_ERROR_TEXT_SIZE];
+    uint64_t deadline_ms = sql_confinement_limit_time(s, rule_timeout_ms(r));
+    bool ok = rule_query_run(q, s, view);
+    sql_confinement_restore_time(s, deadline_ms);
+    rule_query_describe_shortfall(q, q->seen.count, shortfall);
+    if (!ok && is_imported) {
+        WARN(x, "rule \"%s\" will fail: %s", r->name, q->error.message);
+    } else if (sqlstate_is(q->error.state, SQLSTATE_QUERY_CANCELED) && sql_continue(x->context)) {
+        WARN(x, "rule \"%s\" will fail while its query takes more than %u s; narrow the query",
+             r->name, rule_timeout_ms(r) / 1000);
+    } else if (!ok) {
+        sql_fail(x->context, q->error.state, "rule \"%s\": %s", r->name, q->error.message);
+        sql_hint(x->context, "%s", q->error.hint);
+    } else if (q->oversized_count > 0) {
+        sql_fail(x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "rule \"%s\": %s", r->name,
+                 shortfall);
+    } else if (shortfall[0] != '\0') {
+        WARN(x, "rule \"%s\": %s", r->name, shortfall);
+    }
+    return ok;
+}
 
 static bool has_same_name(const struct rule *a, const struct rule *b)
 {

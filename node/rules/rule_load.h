@@ -5,6 +5,10 @@
 
 #include "node/rules/rule_query.h"
 
+/* Runs or checks the query of a new rule, within the time limit of its later runs. Returns whether
+ * that has succeeded. A failure fails the statement, unless the rule is imported or only too slow. */
+bool rule_load_try(struct sql_execution *x, struct rule_query *q, struct tsdb_view *view,
+                   bool is_imported);
 /* Warns of each fault in the templates of a rule whose query has been checked. Fails the statement
  * for a malformed label, and for two mistakes in a file that promtool refuses: a block without its
  * end, and a recorded name with braces. Earlier releases took these, so they only get a warning if

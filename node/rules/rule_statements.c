@@ -36,6 +36,8 @@ struct edit {
     const char *file; /* that CREATE RULES replaces; may be NULL */
     void (*apply)(struct edit *e);
     struct rule_list added;
+    bool is_tried;      /* the trial run of the last added rule has ended */
+    size_t match_count; /* the rows of that run */
     struct rule_store store;
     struct rule_list stored;
 };
@@ -197,8 +199,8 @@ static void add_encoded(struct edit *e, const struct rule *r)
     buf_deinit(&data);
 }
 
-/* Completes and checks a parsed rule, and adds it to e->added. Returns how many rows match. */
-static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsdb_view *view)
+/* Completes and checks a parsed rule, and adds it to e->added. */
+static void prepare_rule(struct edit *e, const struct rule *parsed, struct tsdb_view *view)
 {
     struct sql_execution *x = e->x;
     const struct sql_settings *s = x->context->settings;
@@ -209,29 +211,17 @@ static size_t prepare_rule(struct edit *e, const struct rule *parsed, struct tsd
     struct rule_query q = {.rule = &r,
                            .time_ms = (s->now / 1000000) - r.offset_ms,
                            .only_checks = r.file[0] != '\0' || is_imported(x)};
-    char shortfall[SQL_ERROR_TEXT_SIZE];
-    bool ok = rule_query_run(&q, s, view);
-    rule_query_describe_shortfall(&q, q.seen.count, shortfall);
-    if (!ok && is_imported(x)) {
-        WARN(x, "rule \"%s\" will fail: %s", r.name, q.error.message);
-    } else if (!ok) {
-        sql_fail(x->context, q.error.state, "rule \"%s\": %s", r.name, q.error.message);
-        sql_hint(x->context, "%s", q.error.hint);
-    } else if (q.oversized_count > 0) {
-        sql_fail(x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, "rule \"%s\": %s", r.name, shortfall);
-    } else if (shortfall[0] != '\0') {
-        WARN(x, "rule \"%s\": %s", r.name, shortfall);
-    }
+    bool ok = rule_load_try(x, &q, view, is_imported(x));
     r.relations = q.relations;
     add_encoded(e, &r);
     check_receivers(x, &r);
-    if (ok && !sql_failed(x->context)) {
+    if ((ok || !is_imported(x)) && !sql_failed(x->context)) {
         rule_load_check(x, &q, is_imported(x));
         check_value(x, &q);
     }
-    size_t count = q.seen.count;
+    e->is_tried = ok;
+    e->match_count = q.seen.count;
     rule_query_deinit(&q);
-    return count;
 }
 
 static bool has_paused_twin(const struct edit *e, const struct rule *r)
@@ -300,9 +290,8 @@ static void run_create(struct sql_execution *x)
     if (view == NULL) {
         return;
     }
-    size_t count = 0;
     for (uint32_t i = 0; i < s->rules.count && sql_continue(x->context); i++) {
-        count = prepare_rule(&e, s->rules.items[i], view);
+        prepare_rule(&e, s->rules.items[i], view);
     }
     sql_transaction_release(x->transaction, view);
     e.file = s->replaces ? s->file : NULL;
@@ -315,8 +304,9 @@ static void run_create(struct sql_execution *x)
     if (!sql_failed(x->context) && !s->is_dry_run && commit(&e)) {
         const struct rule *alert = s->file[0] == '\0' ? s->rules.items[0] : NULL;
         log_change(&e, alert != NULL ? alert->name : s->file);
-        if (alert != NULL && !is_imported(x)) {
-            NOTE(x, "%zu %s now%s", count, count == 1 ? "row matches" : "rows match",
+        if (alert != NULL && e.is_tried && !is_imported(x)) {
+            NOTE(x, "%zu %s now%s", e.match_count,
+                 e.match_count == 1 ? "row matches" : "rows match",
                  alert->receivers[0] == '\0' ? "; without NOTIFY, this alert sends no messages"
                                              : "");
         }

@@ -45,3 +45,18 @@ void sql_confinement_end(const struct sql_settings *settings)
     s->settings.user = s->user;
     s->settings.actor = s->backend.actor;
 }
+
+uint64_t sql_confinement_limit_time(const struct sql_settings *settings, uint64_t timeout_ms)
+{
+    struct sql_session *s = settings->session;
+    uint64_t own_ms = s->deadline_ms;
+    uint64_t limit_ms = s->backend.monotonic_ms(s->backend.self) + timeout_ms;
+    s->deadline_ms = own_ms != 0 && own_ms < limit_ms ? own_ms : limit_ms;
+    return own_ms;
+}
+
+void sql_confinement_restore_time(const struct sql_settings *settings, uint64_t deadline_ms)
+{
+    struct sql_session *s = settings->session;
+    s->deadline_ms = deadline_ms;
+}

@@ -18,4 +18,9 @@
 struct sql_settings sql_confinement_begin(const struct sql_settings *settings);
 void sql_confinement_end(const struct sql_settings *settings);
 
+/* Interrupts the running statement after 'timeout_ms' at the latest. Returns its own deadline, which
+ * the second function puts back. */
+uint64_t sql_confinement_limit_time(const struct sql_settings *settings, uint64_t timeout_ms);
+void sql_confinement_restore_time(const struct sql_settings *settings, uint64_t deadline_ms);
+
 #endif
