@@ -125,51 +125,52 @@ static bool may_replace(struct load *l, const struct rule_source *f)
 
 /* --- sending --- */
 
-static enum err_code send_file(struct load *l, const struct rule_source *f, bool is_dry_run,
-                               struct err *e)
+/* Sends the files that have rules as one statement, or checks 'only' if that is not NULL. */
+static enum err_code send_files(struct load *l, const struct rule_source *only, struct err *e)
 {
     struct buf statement = {0};
-    buf_printf(&statement, "CREATE OR REPLACE RULES ");
-    quote_put(&statement, bytes_str(f->name), '\'', '\'');
-    buf_printf(&statement, " (");
-    buf_put_bytes(&statement, buf_bytes(&f->file.groups));
-    buf_printf(&statement, ")%s", is_dry_run ? " DRY RUN" : "");
-    bool is_final = !is_dry_run || flag_switch(l->cli->flags, "dry-run");
-    enum err_code code = run_statement(l, buf_bytes(&statement), is_final, e);
+    for (size_t i = 0; i < l->sources.count; i++) {
+        const struct rule_source *f = &l->sources.items[i];
+        if (f->file.group_count > 0 && (only == NULL || f == only)) {
+            buf_printf(&statement, "%s", statement.size == 0 ? "CREATE OR REPLACE RULES " : ", ");
+            quote_put(&statement, bytes_str(f->name), '\'', '\'');
+            buf_printf(&statement, " (");
+            buf_put_bytes(&statement, buf_bytes(&f->file.groups));
+            buf_printf(&statement, ")");
+        }
+    }
+    if (statement.size == 0) {
+        return ERR_OK;
+    }
+    if (only != NULL || flag_switch(l->cli->flags, "dry-run")) {
+        buf_printf(&statement, " DRY RUN");
+    }
+    enum err_code code = run_statement(l, buf_bytes(&statement), only == NULL, e);
     buf_deinit(&statement);
-    return code == ERR_OK || l->sources.count == 1 ? code : err_wrap(e, "%s", f->path);
+    return code == ERR_OK || only == NULL ? code : err_wrap(e, "%s", only->path);
 }
 
-/* Finds the mistakes of all files before one is stored. */
+/* Checks each file by itself, so that an error can name it. */
 static enum err_code check_files(struct load *l, struct err *e)
 {
-    bool asks_node = l->sources.count > 1 || flag_switch(l->cli->flags, "dry-run");
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < l->sources.count && code == ERR_OK; i++) {
         const struct rule_source *f = &l->sources.items[i];
         if (f->file.group_count == 0) {
             code = check_empty(l, f, e);
-        } else if (asks_node) {
-            code = send_file(l, f, true, e);
+        } else if (l->sources.count > 1) {
+            code = send_files(l, f, e);
         }
     }
     return code;
 }
 
-static enum err_code store_files(struct load *l, struct err *e)
+static enum err_code confirm(struct load *l, struct err *e)
 {
     for (size_t i = 0; i < l->sources.count; i++) {
         if (!may_replace(l, &l->sources.items[i])) {
             return err_set(e, ERR_INVALID,
                            "nothing was loaded; to keep both files, give this one a --name");
-        }
-    }
-    for (size_t i = 0; i < l->sources.count; i++) {
-        const struct rule_source *f = &l->sources.items[i];
-        enum err_code code = f->file.group_count > 0 ? send_file(l, f, false, e) : ERR_OK;
-        if (code != ERR_OK) {
-            return i == 0 ? code
-                          : err_wrap(e, "only %zu of %zu files are loaded", i, l->sources.count);
         }
     }
     return ERR_OK;
@@ -229,7 +230,8 @@ static enum cli_exit load_files(struct load *l)
     }
     bool ok = sql_connection_open(&l->connection, cli->cluster, &e) == ERR_OK &&
               name_files(l, &e) == ERR_OK && check_files(l, &e) == ERR_OK &&
-              (flag_switch(cli->flags, "dry-run") || store_files(l, &e) == ERR_OK);
+              (flag_switch(cli->flags, "dry-run") || confirm(l, &e) == ERR_OK) &&
+              send_files(l, NULL, &e) == ERR_OK;
     return ok ? print_summary(l) : cli_fail(cli, &e);
 }
 
@@ -279,7 +281,7 @@ static const struct cli_command commands[] = {
      .summary = "load Prometheus's files of alerting and recording rules",
      .details =
          "  A PATH is a file, or a directory whose *.yml and *.yaml files are loaded.\n"
-         "  Each file replaces the rules of an earlier file of its name, in one transaction.\n"
+         "  Each file replaces the rules of an earlier file of its name, all in one transaction.\n"
          "  A warning names each rule that is removed.\n"
          "  In SQL, SHOW RULES lists them, and DROP RULES 'rules.yml' removes them.\n"
          "\n"

@@ -57,6 +57,20 @@ class Loading(AlertCase):
         self.sql("CREATE OR REPLACE RULES 'rules.yml' ()")
         self.assertIn('"Down" of group "redis" is removed', self.notices)
 
+    def test_rules_that_move_between_the_files_of_a_load_are_not_removed(self):
+        self.write("d/a.yml", alerts("g", "A", "Both"))
+        self.write("d/b.yml", alerts("g", "B", "Both"))
+        self.load("d")
+        self.sql('ALTER ALERT "A" PAUSE')
+        self.write("d/a.yml", alerts("g", "B", "Both"))
+        self.write("d/b.yml", group("g", "{alert: A, expr: up > 0}"))
+        for flags in (["--dry-run"], []):
+            (warning,) = [line for line in self.load("d", *flags).splitlines() if "remov" in line]
+            self.assertRegex(warning, '"Both" .* "d/b.yml" lacks it')
+        self.assertEqual(self.stored(), ["d/a.yml:B", "d/a.yml:Both", "d/b.yml:A"])
+        self.shown("SHOW RULES", name="A", state="paused")
+        self.refused("CREATE RULES f (), f ()", "two files named")
+
     def test_a_terminal_is_asked_if_the_files_share_no_group(self):
         keyboard, terminal = os.openpty()
         self.addCleanup(os.close, keyboard)

@@ -138,16 +138,20 @@ static struct rule *copy_with_id(const struct rule *r, uint64_t id)
     return copy;
 }
 
-/* Returns the stored rule that 'r' continues under another id, or NULL. In another group, the name
- * alone says too little. In its own, the rule has moved earlier. */
+/* Whether 'r' may be 'old' in another place. In another group, the name alone says too little. */
+static bool continues(const struct rule *r, const struct rule *old)
+{
+    return has_same_name(old, r) && bytes_equal(old->labels, r->labels) &&
+           (strcmp(old->group, r->group) == 0 || strcmp(old->query, r->query) == 0);
+}
+
+/* Returns the stored rule of its file that 'r' continues under another id, or NULL. */
 static const struct rule *find_moved(const struct rule *r, const struct rule_list *stored,
                                      const struct rule_list *added)
 {
     for (size_t i = 0; i < stored->count; i++) {
         const struct rule *old = stored->items[i];
-        if (has_same_name(old, r) && strcmp(old->file, r->file) == 0 &&
-            bytes_equal(old->labels, r->labels) &&
-            (strcmp(old->group, r->group) == 0 || strcmp(old->query, r->query) == 0) &&
+        if (continues(r, old) && strcmp(old->file, r->file) == 0 &&
             rule_list_find(added, old->id) == NULL) {
             return old;
         }
@@ -169,15 +173,32 @@ void rule_load_keep_ids(const struct rule_list *stored, struct rule_list *added)
     }
 }
 
+static bool has_left(const struct rule *old, struct sql_list files, const struct rule_list *added)
+{
+    return sql_names_have(files, old->file) && rule_list_find(added, old->id) == NULL;
+}
+
+bool rule_load_inherits_pause(const struct rule *r, struct sql_list files,
+                              const struct rule_list *stored, const struct rule_list *added)
+{
+    for (size_t i = 0; r->file[0] != '\0' && i < stored->count; i++) {
+        const struct rule *old = stored->items[i];
+        if (old->is_paused &&
+            (rule_is_twin(old, r) || (continues(r, old) && has_left(old, files, added)))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Finds a rule of 'added' that is not yet taken, and takes it. */
-static bool take_successor(const struct rule *old, const struct rule_list *added, bool *is_taken,
-                           bool needs_id)
+static bool take_successor(const struct rule *old, const struct rule_list *added, bool *is_taken)
 {
     for (size_t i = 0; i < added->count; i++) {
         const struct rule *r = added->items[i];
-        if (!is_taken[i] &&
-            (needs_id ? r->id == old->id
-                      : has_same_name(r, old) && strcmp(r->group, old->group) == 0)) {
+        if (!is_taken[i] && has_same_name(r, old) &&
+            (strcmp(r->file, old->file) == 0 ? strcmp(r->group, old->group) == 0
+                                             : continues(r, old))) {
             is_taken[i] = true;
             return true;
         }
@@ -185,24 +206,20 @@ static bool take_successor(const struct rule *old, const struct rule_list *added
     return false;
 }
 
-void rule_load_warn_of_removed(struct sql_execution *x, const char *file,
+void rule_load_warn_of_removed(struct sql_execution *x, struct sql_list files,
                                const struct rule_list *stored, const struct rule_list *added,
                                bool is_dry_run)
 {
     bool *is_taken = sql_new(x->arena, added->count + 1, sizeof *is_taken);
-    struct sql_list unmatched = {0};
-    for (size_t i = 0; i < stored->count && file[0] != '\0'; i++) {
-        struct rule *old = stored->items[i];
-        if (strcmp(old->file, file) == 0 && !take_successor(old, added, is_taken, true)) {
-            sql_list_add(x->arena, &unmatched, old);
-        }
+    for (size_t i = 0; i < added->count; i++) {
+        is_taken[i] = rule_list_find(stored, added->items[i]->id) != NULL;
     }
-    for (uint32_t i = 0; i < unmatched.count; i++) {
-        const struct rule *old = unmatched.items[i];
-        if (!take_successor(old, added, is_taken, false)) {
+    for (size_t i = 0; i < stored->count; i++) {
+        const struct rule *old = stored->items[i];
+        if (has_left(old, files, added) && !take_successor(old, added, is_taken)) {
             WARN(x, "%s%s \"%s\" of group \"%s\" %s removed, because the new \"%s\" lacks it",
                  old->is_paused ? "the paused " : "", old->records ? "recording rule" : "alert",
-                 old->name, old->group, is_dry_run ? "would be" : "is", file);
+                 old->name, old->group, is_dry_run ? "would be" : "is", old->file);
         }
     }
 }

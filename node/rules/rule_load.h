@@ -17,9 +17,12 @@ void rule_load_check(struct sql_execution *x, const struct rule_query *q, bool i
 /* Gives each rule that has moved to another group of its file the id of the stored one. So its
  * alerts go on, and it stays paused if it was. */
 void rule_load_keep_ids(const struct rule_list *stored, struct rule_list *added);
-/* Warns of each stored rule of the file that 'added' lacks. A rule whose labels change is not
- * removed, although it gets another id. */
-void rule_load_warn_of_removed(struct sql_execution *x, const char *file,
+/* Whether a rule with a new id is the copy of a paused one, or has moved here while paused. */
+bool rule_load_inherits_pause(const struct rule *r, struct sql_list files,
+                              const struct rule_list *stored, const struct rule_list *added);
+/* Warns of each stored rule of the files that 'added' lacks. A rule whose labels change, or that
+ * moves to another of the files, is not removed, although it gets another id. */
+void rule_load_warn_of_removed(struct sql_execution *x, struct sql_list files,
                                const struct rule_list *stored, const struct rule_list *added,
                                bool is_dry_run);
 

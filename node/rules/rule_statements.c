@@ -33,7 +33,7 @@ struct target {
 struct edit {
     struct sql_execution *x;
     const char *database;
-    const char *file; /* that CREATE RULES replaces; may be NULL */
+    struct sql_list files; /* that CREATE RULES replaces */
     void (*apply)(struct edit *e);
     struct rule_list added;
     bool is_tried;      /* the trial run of the last added rule has ended */
@@ -108,8 +108,8 @@ static void attempt(struct edit *e)
         rule_store_commit(&e->store);
     }
     rule_store_close(&e->store);
-    if (e->file != NULL && rule_store_is_ok(&e->store) && !sql_failed(e->x->context)) {
-        rule_load_warn_of_removed(e->x, e->file, &e->stored, &e->added, false);
+    if (rule_store_is_ok(&e->store) && !sql_failed(e->x->context)) {
+        rule_load_warn_of_removed(e->x, e->files, &e->stored, &e->added, false);
     }
     rule_list_deinit(&e->stored);
 }
@@ -224,20 +224,12 @@ static void prepare_rule(struct edit *e, const struct rule *parsed, struct tsdb_
     rule_query_deinit(&q);
 }
 
-static bool has_paused_twin(const struct edit *e, const struct rule *r)
-{
-    for (size_t i = 0; r->file[0] != '\0' && i < e->stored.count; i++) {
-        if (e->stored.items[i]->is_paused && rule_is_twin(e->stored.items[i], r)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void store_added(struct edit *e, struct rule *r)
 {
     const struct rule *old = rule_list_find(&e->stored, r->id);
-    if (!r->is_paused && (old != NULL ? old->is_paused : has_paused_twin(e, r))) {
+    if (!r->is_paused &&
+        (old != NULL ? old->is_paused
+                     : rule_load_inherits_pause(r, e->files, &e->stored, &e->added))) {
         r->is_paused = true;
         NOTE(e->x, "rule \"%s\" stays paused until ALTER ALERT ... RESUME", r->name);
     }
@@ -250,7 +242,7 @@ static void apply_create(struct edit *e)
 {
     const struct rule_script *s = e->x->tree;
     struct sql_context *c = e->x->context;
-    bool is_file = s->file[0] != '\0';
+    bool is_file = s->files.count > 0;
     size_t count = e->added.count;
     if (is_file) {
         rule_load_keep_ids(&e->stored, &e->added);
@@ -258,7 +250,7 @@ static void apply_create(struct edit *e)
     for (size_t i = 0; i < e->stored.count; i++) {
         const struct rule *old = e->stored.items[i];
         bool has_successor = rule_list_find(&e->added, old->id) != NULL;
-        if (is_file ? strcmp(old->file, s->file) != 0 : !has_successor) {
+        if (is_file ? !sql_names_have(s->files, old->file) : !has_successor) {
             count++;
         } else if (!s->replaces) {
             sql_fail(c, SQLSTATE_DUPLICATE_OBJECT, "%s \"%s\" already exists",
@@ -294,16 +286,21 @@ static void run_create(struct sql_execution *x)
         prepare_rule(&e, s->rules.items[i], view);
     }
     sql_transaction_release(x->transaction, view);
-    e.file = s->replaces ? s->file : NULL;
+    e.files = s->files;
     if (s->is_dry_run && s->replaces && !sql_failed(x->context) &&
         rule_store_list(x->context, e.database, &e.stored)) {
         rule_load_keep_ids(&e.stored, &e.added);
-        rule_load_warn_of_removed(x, s->file, &e.stored, &e.added, true);
+        rule_load_warn_of_removed(x, s->files, &e.stored, &e.added, true);
     }
     rule_list_deinit(&e.stored);
     if (!sql_failed(x->context) && !s->is_dry_run && commit(&e)) {
-        const struct rule *alert = s->file[0] == '\0' ? s->rules.items[0] : NULL;
-        log_change(&e, alert != NULL ? alert->name : s->file);
+        const struct rule *alert = s->files.count == 0 ? s->rules.items[0] : NULL;
+        for (uint32_t i = 0; i < s->files.count; i++) {
+            log_change(&e, s->files.items[i]);
+        }
+        if (alert != NULL) {
+            log_change(&e, alert->name);
+        }
         if (alert != NULL && e.is_tried && !is_imported(x)) {
             NOTE(x, "%zu %s now%s", e.match_count,
                  e.match_count == 1 ? "row matches" : "rows match",

@@ -154,9 +154,8 @@ static void parse_rule(struct sql_parser *p, struct rule_script *s, const struct
     struct rule *r = memcpy(sql_take(p->arena, sizeof *r), group, sizeof *r);
     uint32_t position = p->token.position;
     r->name = rule_parse_name(p);
-    r->file = s->file;
     r->group = r->group != NULL ? r->group : r->name;
-    r->position = s->rules.count;
+    r->position = s->rules.count - group->position;
     r->receivers = "";
     r->offset_ms = RULE_OFFSET_MS;
     unsigned seen = parse_clauses(p, r);
@@ -181,11 +180,10 @@ struct rule_script *rule_parse_alert(struct sql_parser *p)
 {
     struct sql_error *error = &p->arena->context->error;
     struct rule_script *s = sql_new(p->arena, 1, sizeof *s);
-    s->file = "";
     if (sql_at(p, "if not exists")) {
         refuse(p, p->token.position, "IF NOT EXISTS is not supported; use CREATE OR REPLACE ALERT");
     }
-    parse_rule(p, s, &(struct rule){.every_ms = RULE_EVERY_MS});
+    parse_rule(p, s, &(struct rule){.file = "", .every_ms = RULE_EVERY_MS});
     if (p->token.kind != SQL_TOKEN_END && !sql_at(p, ";")) {
         sql_syntax_error(p);
     }
@@ -198,11 +196,14 @@ struct rule_script *rule_parse_alert(struct sql_parser *p)
     return s;
 }
 
-static void parse_group(struct sql_parser *p, struct rule_script *s, struct sql_list *names)
+/* 'file' has the file's name, and the position of its first rule in the script. */
+static void parse_group(struct sql_parser *p, struct rule_script *s, const struct rule *file,
+                        struct sql_list *names)
 {
     sql_expect(p, "group");
     uint32_t position = p->token.position;
-    struct rule group = {.group = rule_parse_name(p)};
+    struct rule group = {
+        .file = file->file, .position = file->position, .group = rule_parse_name(p)};
     if (sql_names_have(*names, group.group)) {
         refuse(p, position, sql_printf(p->arena, "there are two groups named \"%s\"", group.group));
     }
@@ -217,16 +218,30 @@ static void parse_group(struct sql_parser *p, struct rule_script *s, struct sql_
     sql_expect(p, ")");
 }
 
+static void parse_one_file(struct sql_parser *p, struct rule_script *s)
+{
+    struct sql_list names = {0};
+    uint32_t position = p->token.position;
+    const struct rule file = {.file = rule_parse_name(p), .position = s->rules.count};
+    if (sql_names_have(s->files, file.file)) {
+        refuse(p, position, sql_printf(p->arena, "there are two files named \"%s\"", file.file));
+    } else if (s->files.count == RULES_OF_DATABASE_MAX) {
+        refuse(p, position, "there are more files than a database can have rules");
+    }
+    sql_names_add(p->arena, &s->files, file.file);
+    sql_expect(p, "(");
+    for (bool more = !sql_at(p, ")"); more; more = sql_accept(p, ",")) {
+        parse_group(p, s, &file, &names);
+    }
+    sql_expect(p, ")");
+}
+
 struct rule_script *rule_parse_file(struct sql_parser *p)
 {
     struct rule_script *s = sql_new(p->arena, 1, sizeof *s);
-    struct sql_list names = {0};
-    s->file = rule_parse_name(p);
-    sql_expect(p, "(");
-    for (bool more = !sql_at(p, ")"); more; more = sql_accept(p, ",")) {
-        parse_group(p, s, &names);
-    }
-    sql_expect(p, ")");
+    do {
+        parse_one_file(p, s);
+    } while (sql_accept(p, ","));
     s->is_dry_run = sql_accept(p, "dry run");
     return s;
 }
@@ -235,7 +250,7 @@ struct rule_script *rule_parse_continuous(struct sql_parser *p)
 {
     struct rule_script *s = sql_new(p->arena, 1, sizeof *s);
     struct rule *r = sql_new(p->arena, 1, sizeof *r);
-    s->file = r->file = r->group = r->receivers = "";
+    r->file = r->group = r->receivers = "";
     r->is_continuous = true;
     r->every_ms = RULE_EVERY_MS;
     r->name = rule_parse_name(p);

@@ -7,7 +7,7 @@
 #include "sql/parser/sql_parser.h"
 
 struct rule_script {
-    const char *file;      /* "" for CREATE ALERT */
+    struct sql_list files; /* their names; only CREATE RULES has some */
     struct sql_list rules; /* struct rule, without id, author, database and relations */
     bool replaces;
     bool is_dry_run;
