@@ -16,11 +16,11 @@ def seconds_of(text):
 
 
 class AlertCase(unittest.TestCase):
-    def start(self, count=1, *flags, nodes=None):
+    def start(self, count=1, *flags, nodes=None, speed=100):
         self.chat, self.other = (self.enterContext(Receiver()) for _ in range(2))
         self.nodes = nodes or SqlCluster(PROGRAMS, count)
         self.nodes.flags += [f"--webhook=chat={self.chat.url}", f"--webhook=other={self.other.url}",
-                             "--test-alert-speed=100", *flags]
+                             f"--test-alert-speed={speed}", *flags]
         self.enterContext(self.nodes)
         self.node = self.nodes.followers()[0] if count > 1 else 0
         self.sql("CREATE TABLE t (device text PRIMARY KEY, value float8)")

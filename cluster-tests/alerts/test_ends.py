@@ -241,6 +241,73 @@ class Results(AlertCase):
         self.assertEqual({row["state"] for row in self.sql("SHOW RULES")}, {"waiting"})
 
 
+class Moves(AlertCase):
+    """The alert a fires, p is pending, and the rule broken fails."""
+
+    def load(self, file, value=1, before=""):
+        self.sql(f"CREATE OR REPLACE RULES {file} (GROUP g EVERY 100ms ({before}"
+                 f"ALERT a FOR 300ms NOTIFY chat AS PROMQL 'vector({value}) > 0', "
+                 f"ALERT p FOR 1h AS PROMQL 'vector({value}) > 0', ALERT broken NOTIFY chat "
+                 "LABELS (a = '{{ index $value 1 }}') AS PROMQL '1'))")
+
+    def timers(self):
+        return {(row["name"], row["labels"], row["state"], row["since"])
+                for row in self.sql("SHOW ALERTS") if row["state"] != "resolved"}
+
+    def begin(self, speed):
+        self.start(speed=speed)
+        self.load("f")
+        self.message("a")
+        self.message("TidemarkRuleFailing")
+        self.before = self.timers()
+
+    def check(self, file):
+        self.shown("SHOW RULES", file=file, name="broken", state="failing")
+        self.await_runs(9)
+        self.wait("one copy of each alert", lambda: len(self.before) == sum(
+            row["state"] != "resolved" for row in self.sql("SHOW ALERTS")))
+        self.assertEqual(self.timers(), self.before)
+        sent = {(a["status"], a["labels"]["alertname"], a["fingerprint"], a["startsAt"])
+                for body in list(self.chat.bodies) for a in body["alerts"]}
+        self.assertEqual([status for status, *_ in sent], ["firing"] * 3, sent)
+
+    def drop(self, file):
+        self.sql(f"DROP RULES {file}")
+        self.wait("no rules", lambda: self.metric("tidemark_rules") == 0)
+
+    def test_a_rule_may_leave_its_file_first_and_change_its_query(self):
+        self.begin(speed=1)
+        for file, value in (("f", 1), ("new", 2)):
+            self.drop("f")
+            self.load(file, value)
+            self.check(file)
+        self.load("new", 0)
+        self.message("a", "resolved")
+
+    def test_a_changed_copy_goes_on_with_the_timers_and_the_failure(self):
+        self.begin(speed=100)
+        self.load("f", before="RECORD first AS PROMQL '1', ")
+        self.shown("SHOW RULES", name="first", state="ok")
+        self.check("f")
+        self.sql("CREATE RULES copy (GROUP g EVERY 1h (ALERT a FOR 300ms NOTIFY chat AS PROMQL "
+                 "'2', ALERT p FOR 1h AS PROMQL '2'), GROUP h EVERY 100ms (ALERT broken NOTIFY "
+                 "chat LABELS (a = '{{ index $value 1 }}') AS PROMQL '1'))")
+        self.shown("SHOW RULES", file="copy", name="p", state="ok")
+        self.sql("DROP RULES f")
+        self.check("copy")
+
+    def test_a_stop_right_after_a_rename_ends_nothing_but_a_removal_does(self):
+        self.begin(speed=100)
+        self.load("f (), new")
+        self.nodes.stop(0, signal.SIGKILL)
+        self.nodes.start_all()
+        self.check("new")
+        self.drop("new")
+        self.message("a", "resolved")
+        self.message("TidemarkRuleFailing", "resolved")
+        self.wait("no alert", lambda: not self.sql("SHOW ALERTS"))
+
+
 class Senders(AlertCase):
     def test_two_clusters_share_no_labels_and_no_group(self):
         manager = self.enterContext(Receiver())

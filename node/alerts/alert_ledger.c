@@ -284,8 +284,8 @@ bool alert_ledger_load(struct alert_ledger *l, struct bytes stored, int64_t now_
             continue;
         }
         insert(l, a);
-        struct alert_set *set = find(owner, a->source);
-        if (a->phase != ALERT_RESOLVED && set != NULL) {
+        struct alert_set *set = a->phase != ALERT_RESOLVED ? find(owner, a->source) : NULL;
+        if (set != NULL) {
             adopt(l, set, a, now_ms);
         } else if (a->phase != ALERT_RESOLVED) {
             move(l, a, end_of(a), now_ms);
@@ -365,6 +365,24 @@ static void announce_and_move(struct alert_ledger *l, struct alert *a,
     move(l, a, to, now_ms);
 }
 
+/* The alert goes on with the timer of its predecessor, and looks to receivers as that did. */
+static void advance_pending(struct alert_ledger *l, struct alert *a,
+                            const struct alert_source *source, int64_t now_ms)
+{
+    const struct alert *old = source->find_predecessor != NULL
+                                  ? source->find_predecessor(source->owner, a->labels)
+                                  : NULL;
+    if (old != NULL && old->since_ms < a->since_ms) {
+        a->since_ms = old->since_ms;
+        mark_changed(l, a);
+    }
+    if (now_ms - a->since_ms >= source->for_ms) {
+        bool has_fired = old != NULL && old->phase == ALERT_FIRING;
+        a->origin = has_fired ? old->origin : source->origin;
+        announce_and_move(l, a, source, ALERT_FIRING, has_fired ? old->fired_ms : now_ms);
+    }
+}
+
 /* 'a' is NULL for labels that are new. */
 static struct alert *see(struct alert_ledger *l, struct alert *a, const struct alert_source *source,
                          const struct sighting *s, int64_t now_ms)
@@ -389,9 +407,8 @@ static struct alert *see(struct alert_ledger *l, struct alert *a, const struct a
     replace(&a->annotations, s->detail);
     a->value = s->value;
     a->every_ms = source->every_ms;
-    if (a->phase == ALERT_PENDING && now_ms - a->since_ms >= source->for_ms) {
-        a->origin = source->origin;
-        announce_and_move(l, a, source, ALERT_FIRING, now_ms);
+    if (a->phase == ALERT_PENDING) {
+        advance_pending(l, a, source, now_ms);
     }
     return a;
 }
@@ -440,7 +457,10 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
 void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
                           const struct alert_source *source, const struct alert_set *from)
 {
-    CHECK(set->items == NULL && from->count > 0);
+    if (set->count > 0 || from->count == 0) {
+        return;
+    }
+    mem_free((void *)set->items);
     set->items = (struct alert **)mem_array(from->count, sizeof(void *));
     for (size_t i = 0; i < from->count; i++) {
         const struct alert *a = from->items[i];
@@ -455,6 +475,23 @@ void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
         copy->since_ms = a->since_ms;
         set->items[set->count++] = copy;
     }
+}
+
+void alert_ledger_hand_over(struct alert_ledger *l, struct alert_set *set,
+                            const struct alert_set *heir, int64_t now_ms)
+{
+    size_t kept_count = 0;
+    for (size_t i = 0; i < set->count; i++) {
+        struct alert *a = set->items[i];
+        const struct alert *next = heir != NULL ? alert_set_find(heir, a->labels) : NULL;
+        if (heir == NULL ||
+            (next != NULL && next->phase >= a->phase && (a->urls & ~next->urls) == 0)) {
+            move(l, a, end_of(a), now_ms);
+        } else {
+            set->items[kept_count++] = a;
+        }
+    }
+    set->count = kept_count;
 }
 
 /* --- resolved alerts --- */

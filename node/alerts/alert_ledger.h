@@ -98,6 +98,8 @@ struct alert_source {
     uint32_t urls; /* a bit for each further URL */
     /* Called before a run changes the phase of an alert. May be NULL. */
     void (*moves)(void *owner, const struct alert *a, enum alert_phase to);
+    /* Returns the alert of a removed source that these labels continue, or NULL. May be NULL. */
+    const struct alert *(*find_predecessor)(void *owner, struct bytes labels);
     void *owner;
 };
 
@@ -141,9 +143,12 @@ size_t alert_ledger_trim(const struct alert_ledger *l, const struct alert_set *s
 void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
                          const struct alert_source *source, const struct sightings *seen,
                          int64_t now_ms);
-/* Fills the empty set of a new source with copies of the alerts of another, as far as they fit. */
+/* If the set of a new source is empty, fills it with copies of another's alerts, as far as they fit. */
 void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
                           const struct alert_source *source, const struct alert_set *from);
+/* Ends the alerts of a removed source that 'heir' continues. With NULL, it ends all. */
+void alert_ledger_hand_over(struct alert_ledger *l, struct alert_set *set,
+                            const struct alert_set *heir, int64_t now_ms);
 /* An Alertmanager knows an alert only by its labels. So this stops the repeats of an end whose
  * labels fire again. If they fire for another source, the end is not sent to it at all. A webhook
  * may also track the group, so it gets that end when the other source's alert has ended too. */

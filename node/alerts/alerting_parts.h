@@ -14,6 +14,8 @@
 
 enum { ALERTING_JUMP_MS_MIN = 2000 }; /* a smaller step of the clock is ignored */
 
+#define LABEL_RULE bytes_str("rule") /* of TidemarkRuleFailing */
+
 /* --- rule_states.c: the rules that the leader has loaded --- */
 
 struct rule_state {
@@ -22,7 +24,8 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
-    int64_t run_ms; /* 0: it has not run on this leader */
+    bool has_result; /* since it was loaded, and since a rule of its name was removed */
+    int64_t run_ms;  /* 0: it has not run on this leader */
     uint64_t duration_us;
     char *error;  /* of the last run; may be NULL */
     char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
@@ -40,6 +43,7 @@ struct rule_states {
     size_t count;
     struct scheduler scheduler; /* has a job for each group */
     struct alert_ledger ledger;
+    struct bequest *bequests;
     uint64_t run_count;
     bool has_recorded; /* since the last heartbeat */
     /* Another node may have taken over during a freeze. So nothing is sent until a read of the
@@ -69,7 +73,7 @@ struct alerting {
 };
 
 struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id); /* or NULL */
-/* Takes the rules. The alerts of rules that are gone or paused resolve. */
+/* Takes the rules. The alerts of rules that are gone or paused resolve, or become bequests. */
 void rule_states_replace(struct alerting *a, struct rule_list *rules);
 void rule_states_load_alerts(struct alerting *a, struct bytes stored);
 void rule_states_forget(struct rule_states *s);
@@ -83,6 +87,21 @@ void rule_state_update(struct alerting *a, struct rule_state *s, const struct si
                        bool is_partial, int64_t time_ms, struct buf *samples);
 /* Ends a run. 'error' is "" after a success. */
 void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
+
+/* --- bequests.c: the alerts of removed rules, which rules of the same name may continue --- */
+
+/* Returns the set for the alerts of a source, and creates it if there is none. */
+struct alert_set *bequests_add(struct alerting *a, uint64_t source);
+/* Removes the set of a source that has returned. The caller owns it, and it may be empty. */
+struct alert_set bequests_take(struct rule_states *s, uint64_t source);
+const struct alert *bequests_find(const struct rule_states *s, struct bytes labels); /* or NULL */
+/* Returns TidemarkRuleFailing of a removed rule with this rule's name, or NULL. */
+const struct alert *bequests_find_failure(const struct rule_states *s, const struct rule *r);
+/* Ends the alerts that 'heir' now has too. */
+void bequests_hand_over(struct alerting *a, const struct alert_set *heir);
+/* Ends the alerts that have found no heir. */
+void bequests_sweep(struct alerting *a);
+void bequests_forget(struct rule_states *s);
 
 /* --- rule_runs.c: runs the groups that are due --- */
 

@@ -53,8 +53,9 @@ static struct alert_origin origin_of(const struct alerting *a)
                                      receiver_survey_has_old_voter(a->survey) ? 0 : a->cluster_id};
 }
 
-/* The samples of the metric ALERTS for one run. */
+/* What the ledger's callbacks need during one run. The samples are those of the metric ALERTS. */
 struct history {
+    const struct rule_states *all;
     struct buf *samples;
     int64_t run_ms, sample_ms;
 };
@@ -79,45 +80,69 @@ static void end_history(void *history, const struct alert *a, enum alert_phase t
     }
 }
 
-/* With NULL for 'seen', the rule has ended, and KEEP FIRING FOR does not apply. */
+static const struct alert *find_predecessor(void *history, struct bytes labels)
+{
+    return bequests_find(((const struct history *)history)->all, labels);
+}
+
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
                        bool is_partial, int64_t time_ms, struct buf *samples)
 {
     const struct rule *r = s->rule;
-    struct history h = {samples, time_ms, rule_sample_ms(r, time_ms)};
+    struct history h = {&a->rules, samples, time_ms, rule_sample_ms(r, time_ms)};
     const struct alert_source source = {.id = r->id,
                                         .origin = origin_of(a),
                                         .is_partial = is_partial,
                                         .every_ms = r->every_ms,
                                         .for_ms = r->for_ms,
-                                        .keep_ms = seen != NULL ? r->keep_ms : 0,
+                                        .keep_ms = r->keep_ms,
                                         .receivers = r->receivers,
                                         .moves = r->is_promql ? end_history : NULL,
+                                        .find_predecessor = find_predecessor,
                                         .owner = &h};
-    alert_ledger_update(&a->rules.ledger, &s->alerts, &source, seen != NULL ? seen : &nothing,
-                        time_ms);
+    alert_ledger_update(&a->rules.ledger, &s->alerts, &source, seen, time_ms);
+    bequests_hand_over(a, &s->alerts);
     for (size_t i = 0; r->is_promql && i < s->alerts.count; i++) {
         put_history(&h, s->alerts.items[i], 1);
     }
 }
 
-static void describe_failure(const struct rule *r, const char *error, struct sightings *out)
+static void label_failure(const struct rule *r, struct buf *labels)
 {
-    struct buf labels = {0};
-    struct buf annotations = {0};
-    labels_set(&labels, LABEL_ALERT_NAME, bytes_str("TidemarkRuleFailing"));
-    labels_set(&labels, LABEL_DATABASE, bytes_str(r->database));
-    labels_set(&labels, bytes_str("rule"), bytes_str(r->name));
-    labels_set(&labels, bytes_str("severity"), bytes_str("warning"));
+    labels_set(labels, LABEL_ALERT_NAME, bytes_str("TidemarkRuleFailing"));
+    labels_set(labels, LABEL_DATABASE, bytes_str(r->database));
+    labels_set(labels, LABEL_RULE, bytes_str(r->name));
+    labels_set(labels, bytes_str("severity"), bytes_str("warning"));
     if (r->file[0] != '\0') {
         char *place = mem_format("%s:%u", r->file, (unsigned)r->position + 1);
-        labels_set(&labels, bytes_str("rule_position"), bytes_str(place));
+        labels_set(labels, bytes_str("rule_position"), bytes_str(place));
         mem_free(place);
+    }
+}
+
+/* The alert keeps the position at which the rule began to fail. A new label would end it. */
+static void describe_failure(const struct rule_states *all, const struct rule_state *s,
+                             const char *error, struct sightings *out)
+{
+    const struct alert *open =
+        s->failure.count > 0 ? s->failure.items[0] : bequests_find_failure(all, s->rule);
+    struct buf labels = {0};
+    struct buf annotations = {0};
+    if (open != NULL) {
+        buf_put_bytes(&labels, open->labels);
+    } else {
+        label_failure(s->rule, &labels);
     }
     labels_set(&annotations, bytes_str("summary"), bytes_str(error));
     sightings_add(out, (struct sighting){buf_bytes(&labels), buf_bytes(&annotations), 1});
     buf_deinit(&labels);
     buf_deinit(&annotations);
+}
+
+/* The caller frees the result. */
+static char *list_failure_receivers(const struct alerting *a, const struct rule *r)
+{
+    return mem_format("%s,%s", r->receivers, a->receivers->health);
 }
 
 /* The error may quote stored values, so the log leaves it out. */
@@ -137,40 +162,41 @@ void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *e
     struct sightings seen = {0};
     bool fails = error[0] != '\0';
     if (fails) {
-        describe_failure(r, error, &seen);
+        describe_failure(&a->rules, s, error, &seen);
     }
     if (fails && s->error == NULL) {
         log_failure(a, r);
     }
+    s->has_result |= (!fails || s->error != NULL) && !rule_state_is_behind(a, s);
     mem_free(s->error);
     s->error = fails ? mem_strdup(error) : NULL;
     /* A frequent rule must fail twice, because a failover may cause one error. */
-    char *receivers = mem_format("%s,%s", r->receivers, a->receivers->health);
+    char *receivers = list_failure_receivers(a, r);
     const struct alert_source source = {.id = ~r->id,
                                         .origin = origin_of(a),
                                         .every_ms = r->every_ms,
                                         .for_ms = r->every_ms <= 5L * RULE_EVERY_MS ? 1 : 0,
-                                        .receivers = receivers};
+                                        .receivers = receivers,
+                                        .find_predecessor = find_predecessor,
+                                        .owner = &(struct history){.all = &a->rules}};
     alert_ledger_update(&a->rules.ledger, &s->failure, &source, &seen, a->now_ms);
+    bequests_hand_over(a, &s->failure);
     mem_free(receivers);
     sightings_deinit(&seen);
 }
 
 /* --- loading --- */
 
-static void free_states(struct rule_states *s)
+static void free_states(struct rule_state *states, size_t count)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        mem_free((void *)s->states[i].alerts.items);
-        mem_free((void *)s->states[i].failure.items);
-        mem_free(s->states[i].error);
-        mem_free(s->states[i].remark);
-        sightings_deinit(&s->states[i].recorded);
+    for (size_t i = 0; i < count; i++) {
+        mem_free((void *)states[i].alerts.items);
+        mem_free((void *)states[i].failure.items);
+        mem_free(states[i].error);
+        mem_free(states[i].remark);
+        sightings_deinit(&states[i].recorded);
     }
-    mem_free(s->states);
-    s->states = NULL;
-    s->count = 0;
-    rule_list_deinit(&s->rules);
+    mem_free(states);
 }
 
 static bool has_twin(const struct rule *r, const struct rule_list *rules)
@@ -183,18 +209,53 @@ static bool has_twin(const struct rule *r, const struct rule_list *rules)
     return false;
 }
 
-/* The rule's series end, unless one of 'rules' goes on writing them. */
-static void retire(struct alerting *a, struct rule_state *s, const struct rule_list *rules)
+/* The rule's series end, unless a copy of it goes on writing them. */
+static void end_series(struct alerting *a, struct rule_state *s)
 {
     struct buf samples = {0};
-    rule_state_update(a, s, NULL, false, a->now_ms, &samples);
-    rule_state_conclude(a, s, "");
+    struct history h = {.samples = &samples, .sample_ms = rule_sample_ms(s->rule, a->now_ms)};
+    for (size_t i = 0; s->rule->is_promql && i < s->alerts.count; i++) {
+        put_history(&h, s->alerts.items[i], metric_value_of(METRIC_STALE_BITS));
+    }
     /* The markers precede the first samples of a rule that takes over these series. */
-    sightings_put_stale(&samples, &s->recorded, &nothing, rule_sample_ms(s->rule, a->now_ms) - 1);
-    if (samples.size > 0 && !has_twin(s->rule, rules)) {
+    sightings_put_stale(&samples, &s->recorded, &nothing, h.sample_ms - 1);
+    if (samples.size > 0 && !has_twin(s->rule, &a->rules.rules)) {
         rule_runs_write(a->runs, s->rule, &samples);
     } else {
         buf_deinit(&samples);
+    }
+}
+
+static void bequeath(struct alerting *a, uint64_t source, struct alert_set *set)
+{
+    if (set->count > 0) {
+        struct alert_set *bequest = bequests_add(a, source);
+        CHECK(bequest->items == NULL);
+        *bequest = *set;
+        *set = (struct alert_set){0};
+    }
+}
+
+/* Ends a rule that is paused or removed. The other rules of its name run at once, because they may
+ * continue its alerts or series. */
+static void retire(struct alerting *a, struct rule_state *s)
+{
+    struct rule_states *all = &a->rules;
+    const struct rule *r = s->rule;
+    end_series(a, s);
+    if (r->file[0] == '\0' || rule_list_find(&all->rules, r->id) != NULL) {
+        alert_ledger_hand_over(&all->ledger, &s->alerts, NULL, a->now_ms);
+        alert_ledger_hand_over(&all->ledger, &s->failure, NULL, a->now_ms);
+        return;
+    }
+    bequeath(a, r->id, &s->alerts);
+    bequeath(a, ~r->id, &s->failure);
+    for (struct rule_state *heir = all->states; heir < all->states + all->count; heir++) {
+        if (strcmp(heir->rule->name, r->name) == 0 &&
+            strcmp(heir->rule->database, r->database) == 0) {
+            heir->has_result = false;
+            scheduler_find(&all->scheduler, rule_group_key(heir->rule))->due_ms = 0;
+        }
     }
 }
 
@@ -219,19 +280,27 @@ static void schedule(struct scheduler *s, const struct rule_list *rules)
     scheduler_set(s, jobs, count);
 }
 
-/* The copy of a rule in another file takes over its alerts and their timers. So dropping the old
- * file ends none of them. */
-static void inherit_alerts(struct rule_states *s, struct rule_state *heir)
+/* A rule that returns gets its alerts back. The copy of a rule in another file gets copies of its
+ * alerts and their timers. */
+static void inherit_alerts(struct alerting *a, struct rule_state *heir)
 {
+    struct rule_states *s = &a->rules;
     const struct rule *r = heir->rule;
+    char *receivers = list_failure_receivers(a, r);
+    const struct alert_source own = {
+        .id = r->id, .every_ms = r->every_ms, .receivers = r->receivers};
+    const struct alert_source failure = {
+        .id = ~r->id, .every_ms = r->every_ms, .receivers = receivers};
+    heir->alerts = bequests_take(s, own.id);
+    heir->failure = bequests_take(s, failure.id);
     for (size_t i = 0; i < s->count; i++) {
-        if (s->states[i].alerts.count > 0 && rule_is_twin(s->states[i].rule, r)) {
-            const struct alert_source source = {
-                .id = r->id, .every_ms = r->every_ms, .receivers = r->receivers};
-            alert_ledger_inherit(&s->ledger, &heir->alerts, &source, &s->states[i].alerts);
-            return;
+        const struct rule_state *old = &s->states[i];
+        if (old->alerts.count + old->failure.count > 0 && rule_is_twin(old->rule, r)) {
+            alert_ledger_inherit(&s->ledger, &heir->alerts, &own, &old->alerts);
+            alert_ledger_inherit(&s->ledger, &heir->failure, &failure, &old->failure);
         }
     }
+    mem_free(receivers);
 }
 
 void rule_states_replace(struct alerting *a, struct rule_list *rules)
@@ -251,7 +320,7 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
         }
         states[count].rule = r;
         if (old == NULL) {
-            inherit_alerts(s, &states[count]);
+            inherit_alerts(a, &states[count]);
         }
         count++;
     }
@@ -265,23 +334,32 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
             *old = (struct rule_state){.rule = old->rule};
         }
     }
-    for (size_t i = 0; i < s->count; i++) {
-        retire(a, &s->states[i], rules);
-    }
-    free_states(s);
+    struct rule_state *old_states = s->states;
+    size_t old_count = s->count;
+    struct rule_list old_rules = s->rules;
     qsort(states, count, sizeof *states, compare_states);
     s->states = states;
     s->count = count;
     s->rules = *rules;
     *rules = (struct rule_list){0};
+    for (size_t i = 0; i < old_count; i++) {
+        if (rule_states_find(s, old_states[i].rule->id) == NULL) {
+            retire(a, &old_states[i]);
+        }
+    }
+    free_states(old_states, old_count);
+    rule_list_deinit(&old_rules);
 }
 
-static struct alert_set *find_set(void *states, uint64_t source)
+static struct alert_set *find_set(void *alerting, uint64_t source)
 {
+    struct alerting *a = alerting;
     bool is_failure = source > INT64_MAX;
-    struct rule_state *s = rule_states_find(states, is_failure ? ~source : source);
+    uint64_t id = is_failure ? ~source : source;
+    struct rule_state *s = rule_states_find(&a->rules, id);
     if (s == NULL) {
-        return NULL;
+        bool is_paused = rule_list_find(&a->rules.rules, id) != NULL;
+        return is_paused ? NULL : bequests_add(a, source);
     }
     return is_failure ? &s->failure : &s->alerts;
 }
@@ -289,7 +367,7 @@ static struct alert_set *find_set(void *states, uint64_t source)
 void rule_states_load_alerts(struct alerting *a, struct bytes stored)
 {
     CHECK(!a->rules.is_loaded);
-    if (!alert_ledger_load(&a->rules.ledger, stored, a->now_ms, find_set, &a->rules)) {
+    if (!alert_ledger_load(&a->rules.ledger, stored, a->now_ms, find_set, a)) {
         log_warn(a->service->log, "alerts", "rule-store-failed",
                  "reason=\"a stored alert has an unknown format\"");
     }
@@ -298,7 +376,11 @@ void rule_states_load_alerts(struct alerting *a, struct bytes stored)
 
 void rule_states_forget(struct rule_states *s)
 {
-    free_states(s);
+    free_states(s->states, s->count);
+    s->states = NULL;
+    s->count = 0;
+    rule_list_deinit(&s->rules);
+    bequests_forget(s);
     scheduler_set(&s->scheduler, NULL, 0);
     alert_ledger_clear(&s->ledger);
     s->is_loaded = false;
