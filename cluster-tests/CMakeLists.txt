@@ -71,7 +71,7 @@ cluster_python_test(alerts alerts/test_loading.py CLASSES Loading)
 cluster_python_test(templates alerts/test_templates.py CLASSES Promtool Faults)
 cluster_python_test(templates.many alerts/test_templates.py LABELS nightly TIMEOUT 1800
     ENVIRONMENT TIDEMARK_SEED=2 TIDEMARK_TEMPLATES=4000 ARGS Promtool)
-cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Nodes)
+cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Disks Nodes)
 cluster_python_test(alerts alerts/test_peers.py LABELS nightly CLASSES RuleFile)
 if(NOT TIDEMARK_SANITIZE)
     cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Clocks)

@@ -17,6 +17,7 @@ from harness.clock_cluster import ClockCluster
 from harness.receiver import Receiver
 
 DEVICES = 50
+ROOM_IN_RESERVE = 768 * 1024  # free bytes: too few for a write, but enough for a checkpoint
 
 
 class Failover(AlertCase):
@@ -103,25 +104,81 @@ class Failover(AlertCase):
         self.assertLess(max(map(seconds_of, ends()[known:])), thawed + 239)
 
 
-class Nodes(AlertCase):
-    def test_full_disks_silence_nothing(self):
+class Disks(AlertCase):
+    def start_faulty(self, count, *flags, segment="64KiB"):
         programs = self.enterContext(tempfile.TemporaryDirectory())
         os.symlink(f"{PROGRAMS}/tidemarkd-faulty", f"{programs}/tidemarkd")
         os.symlink(f"{PROGRAMS}/tidemark", f"{programs}/tidemark")
-        self.start(3, "--notify-health=chat", "--test-small-segments", "--wal-segment-size=64KiB",
-                   nodes=SqlCluster(programs, 3))
-        self.sql("CREATE ALERT busy EVERY 100ms NOTIFY chat AS SELECT DISTINCT 1 AS value "
-                 "FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'")
-        faults = [pathlib.Path(f"{self.nodes.data(i)}.fault") for i in range(3)]
+        self.start(count, "--test-small-segments", f"--wal-segment-size={segment}", *flags,
+                   nodes=SqlCluster(programs, count))
+        return [pathlib.Path(f"{self.nodes.data(i)}.fault") for i in range(count)]
+
+    def fill(self, faults, room=0):
         for fault in faults:
-            fault.write_text("room 0")
+            fault.write_text(f"room {room}")
         self.wait("a refused write", lambda: self.nodes.http_sql(
             f"INSERT INTO t VALUES ('{os.urandom(400).hex()}')")[0] != 200)
-        self.message("TidemarkDiskFull")
+
+    def watch_sleepers(self):
+        self.sql("CREATE ALERT busy EVERY 100ms NOTIFY chat AS SELECT DISTINCT 1 AS value "
+                 "FROM pg_stat_activity WHERE query = 'SELECT pg_sleep(600)'")
+
+    def start_sleeper(self):
         sleeper = self.nodes.http_post("/api/v1/sql", '{"sql": "SELECT pg_sleep(600)"}',
                                        self.nodes.await_leader())
         self.addCleanup(sleeper.close)
         self.message("busy")
+        return sleeper
+
+    def test_an_alert_that_fired_on_full_disks_ends_after_a_restart(self):
+        faults = self.start_faulty(3, segment="256KiB")
+        self.watch_sleepers()
+        self.fill(faults, room=ROOM_IN_RESERVE)
+        self.start_sleeper()
+        for i in range(3):
+            self.nodes.stop(i, signal.SIGKILL)
+        for fault in faults:
+            fault.unlink()
+        self.nodes.start_all()
+        self.message("busy", "resolved")
+
+    def test_no_alert_ends_on_a_full_disk_and_its_missed_times_are_recorded(self):
+        faults = self.start_faulty(1)
+        self.watch_sleepers()
+        self.sql("CREATE RULES f (GROUP g EVERY 500ms (RECORD r OFFSET 0 AS PROMQL '1'))")
+        self.shown("SHOW RULES", name="r", state="ok")
+        sleeper = self.start_sleeper()
+        self.fill(faults)
+        full = time.time()
+        sleeper.close()
+        self.wait("an outage", lambda: time.time() > full + 4)
+        freed = time.time()
+        faults[0].unlink()
+        self.assertGreater(seconds_of(self.message("busy", "resolved")["endsAt"]), freed + 1)
+        self.assertGreaterEqual(int(self.shown(
+            f"SELECT value FROM promql('count_over_time(r[3s] @ {freed})')")["value"]), 6)
+
+    def test_rules_wait_after_a_stalled_disk(self):
+        (fault,) = self.start_faulty(1)
+        self.watch_sleepers()
+        sleeper = self.start_sleeper()
+        fault.write_text("hang 600000")
+        self.addCleanup(self.nodes.http_post(
+            "/api/v1/sql", '{"sql": "INSERT INTO t VALUES (1)"}').close)
+        self.wait("a stall", lambda: self.metric("tidemark_disk_stalled"))
+        stalled = time.time()
+        sleeper.close()
+        self.wait("an outage", lambda: time.time() > stalled + 3)
+        freed = time.time()
+        fault.unlink()
+        self.assertGreater(seconds_of(self.message("busy", "resolved")["endsAt"]), freed + 1)
+
+    def test_full_disks_silence_nothing(self):
+        faults = self.start_faulty(3, "--notify-health=chat")
+        self.watch_sleepers()
+        self.fill(faults)
+        self.message("TidemarkDiskFull")
+        sleeper = self.start_sleeper()
         self.message("TidemarkRuleStoreFailing")
         for fault in faults:
             fault.unlink()
@@ -129,6 +186,8 @@ class Nodes(AlertCase):
         sleeper.close()
         self.message("busy", "resolved")
 
+
+class Nodes(AlertCase):
     def test_the_trial_run_of_a_new_rule_has_the_time_limit_of_its_runs(self):
         self.start()
         create = ("CREATE ALERT a EVERY 1s PAUSED AS SELECT count(*) AS value "

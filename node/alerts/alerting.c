@@ -5,6 +5,9 @@
 
 #include "node/alerts/alerting_parts.h"
 #include "node/member/commit/member_commit_time.h"
+#include "node/member/commit/member_disk_space.h"
+#include "node/member/member_health.h"
+#include "node/member/member_peer.h"
 #include "node/service/metrics_text.h"
 
 enum { SWEEP_MS = 1000 };
@@ -26,6 +29,29 @@ static void read_clocks(struct alerting *a)
 static bool is_stopping(const struct alerting *a)
 {
     return a->service->draining || member_state(a->service->member) >= MEMBER_STOPPING;
+}
+
+static bool is_majority_stalled(const struct member *m)
+{
+    const struct configuration *c = member_configuration(m);
+    size_t count = 0;
+    for (size_t i = 0; i < c->count; i++) {
+        const struct peer *p = member_peer_find(m, c->servers[i].id);
+        count +=
+            c->servers[i].role == SERVER_VOTER && p != NULL && member_peer_is_stalled(m, p) ? 1 : 0;
+    }
+    return count > 0 && 2 * count >= configuration_voters(c);
+}
+
+static void watch_disks(struct alerting *a, const struct member_status *status)
+{
+    const struct member *m = a->service->member;
+    bool is_blocked = member_disk_space_is_low(m) || status->sickness.is_stalled ||
+                      member_disk_space_of_majority(m, NULL) != ERR_OK || is_majority_stalled(m);
+    int64_t outage_ms = outage_watch_note_disks(&a->outages, is_blocked, a->monotonic_ms);
+    if (outage_ms > 0) {
+        rule_states_wait(a, a->now_ms - outage_ms, outage_ms);
+    }
 }
 
 static void watch_outages(struct alerting *a, const struct member_status *status)
@@ -56,6 +82,7 @@ static void follow_role(struct alerting *a)
     a->cluster_id = status.cluster_id;
     if (!is_stopping(a)) {
         watch_outages(a, &status);
+        watch_disks(a, &status);
     }
 }
 

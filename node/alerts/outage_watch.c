@@ -51,6 +51,18 @@ int64_t outage_watch_note_service(struct outage_watch *w, int64_t now_ms, int64_
     return gap_ms;
 }
 
+int64_t outage_watch_note_disks(struct outage_watch *w, bool is_blocked, int64_t now_ms)
+{
+    int64_t length_ms = w->is_blocked && !is_blocked ? now_ms - w->blocked_ms : 0;
+    w->blocked_ms = w->is_blocked ? w->blocked_ms : now_ms;
+    w->is_blocked = is_blocked;
+    if (length_ms < OUTAGE_MS_MIN) {
+        return 0;
+    }
+    extend_wait(w, now_ms, length_ms);
+    return length_ms;
+}
+
 void outage_watch_note_takeover(struct outage_watch *w, int64_t beat_wall_ms, int64_t now_ms,
                                 int64_t wall_ms)
 {

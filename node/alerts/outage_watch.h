@@ -28,14 +28,18 @@ struct outage_watch {
     bool has_served;
     int64_t first_ms, first_wall_ms; /* when it first took writes */
     int64_t served_ms;               /* when it last did */
+    bool is_blocked;                 /* a full or stalled disk stops writes, but rules still run */
+    int64_t blocked_ms;              /* since when */
     int64_t waiting_ms, resume_ms;   /* the last wait */
 };
 
 /* Takes the time of the newest commit that the node knows. */
 void outage_watch_note_commit(struct outage_watch *w, int64_t wall_ms);
-/* Call it on each turn in which the node can take writes. Returns the length of the outage that
+/* Call it on each turn in which the node has a leader. Returns the length of the outage that
  * has just ended, or 0. */
 int64_t outage_watch_note_service(struct outage_watch *w, int64_t now_ms, int64_t wall_ms);
+/* Call it on each turn. Returns the length of the outage that has just ended, or 0. */
+int64_t outage_watch_note_disks(struct outage_watch *w, bool is_blocked, int64_t now_ms);
 /* This node takes over the rules. 'beat_wall_ms' is the stored progress of the last leader. */
 void outage_watch_note_takeover(struct outage_watch *w, int64_t beat_wall_ms, int64_t now_ms,
                                 int64_t wall_ms);

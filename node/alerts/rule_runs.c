@@ -241,7 +241,7 @@ static void take_alerts(struct run *run, struct rule_state *s)
     struct alerting *a = run->alerting;
     struct rule_query *q = &run->query;
     size_t count_max = rule_alerts_max(s->rule);
-    bool is_partial = rule_query_is_partial(q);
+    bool is_partial = rule_query_is_partial(q) || a->outages.is_blocked; /* new rows are missing */
     size_t count = q->seen.count;
     size_t left_out =
         alert_ledger_trim(&a->rules.ledger, &s->alerts, &q->seen, is_partial, count_max);

@@ -226,6 +226,7 @@ static void start_if_due(struct rule_sync *s)
     int64_t advance_ms = a->rules.has_recorded ? OUTAGE_BEAT_MS - RECORDING_BEAT_MS : 0;
     bool beats =
         runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms - advance_ms);
+    beats &= !a->outages.is_blocked; /* the reserve of a full disk is for alerts */
     bool commits = a->rules.is_loaded && (beats || !TAILQ_EMPTY(&a->rules.ledger.changes));
     bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0 ||
                  a->rules.freeze_count != a->rules.checked_freeze_count;
@@ -240,7 +241,9 @@ static void start_if_due(struct rule_sync *s)
     r->loads = !a->rules.is_loaded;
     r->commits = commits;
     a->rules.has_recorded &= !commits;
-    r->beat_ms = runs_rules ? scheduler_progress_ms(&a->rules.scheduler, a->now_ms) : 0;
+    int64_t blocked_ms = a->outages.is_blocked ? a->monotonic_ms - a->outages.blocked_ms : 0;
+    r->beat_ms =
+        runs_rules ? scheduler_progress_ms(&a->rules.scheduler, a->now_ms - blocked_ms) : 0;
     alert_ledger_take_changes(&a->rules.ledger, &r->batch, &r->changes);
     s->is_running = true;
     sql_task_init(&s->task, &(struct sql_task_options){

@@ -142,8 +142,10 @@ void scheduler_wait(struct scheduler *s, int64_t since_ms, int64_t resume_ms)
     }
     for (size_t i = 0; i < s->count; i++) {
         struct scheduled_job *job = &s->jobs[i];
-        if (job->records && job->owed_ms == 0) {
-            job->owed_ms = job->due_ms != 0 ? job->due_ms : time_after(job, since_ms - 1);
+        int64_t next_ms = job->owed_ms != 0 ? job->owed_ms : job->due_ms;
+        int64_t first_ms = time_after(job, since_ms - 1);
+        if (job->records) {
+            job->owed_ms = next_ms != 0 ? least(next_ms, first_ms) : first_ms;
         }
     }
 }

@@ -74,8 +74,8 @@ struct scheduled_job *scheduler_find(const struct scheduler *s, uint64_t key); /
 const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms, int64_t *time_ms);
 void scheduler_finish(struct scheduler *s, uint64_t key);
 
-/* Makes all lanes wait until 'resume_ms'. A job that has not run yet has missed the times from
- * 'since_ms' on. */
+/* Makes all lanes wait until 'resume_ms'. A job that records has missed the times from
+ * 'since_ms' on, even if it has run at them. */
 void scheduler_wait(struct scheduler *s, int64_t since_ms, int64_t resume_ms);
 /* Whether the job's lane waits or catches up. A run that starts then stands for a missed time. */
 bool scheduler_is_behind(const struct scheduler *s, const struct scheduled_job *job);

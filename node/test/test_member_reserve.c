@@ -134,3 +134,37 @@ TEST(member_reserve, sessions_cannot_use_up_the_log)
     EXPECT_OK(drop_in_transaction(&s));
     solo_close(&s);
 }
+
+/* Returns how many bytes of transactions that free nothing are admitted. */
+static size_t draw_until_refused(struct solo *s, const struct member_request *r)
+{
+    static const uint8_t body[KEY_SIZE];
+    const struct command command = {.kind = COMMAND_TRANSACTION,
+                                    .body = bytes_of(body, sizeof body)};
+    struct reserve_draw draw;
+    struct err e;
+    size_t size = 0;
+    while (size < LIMIT_MIB && member_reserve_admit(s->member, &command, r, &draw, &e) == ERR_OK) {
+        member_reserve_draw(s->member, draw);
+        size += sizeof body;
+    }
+    return size;
+}
+
+TEST(member_reserve, alerts_get_one_allowance_and_none_that_a_checkpoint_needs)
+{
+    const struct member_request own = {.actor.user = ACTOR_NODE};
+    struct solo s;
+    open_full(&s, 100 * (uint64_t)LIMIT_KIB);
+    EXPECT_UINT(draw_until_refused(&s, &own), 0);
+    take_space(&s, LIMIT_ROOM_MARGIN_SIZE - LIMIT_KIB);
+    EXPECT_UINT(draw_until_refused(&s, &(struct member_request){0}), 0);
+    size_t size = draw_until_refused(&s, &own);
+    EXPECT(size > 0);
+    EXPECT(size <= LIMIT_MIB / 4);
+    solo_run(&s, CHECKPOINT_MS);
+    take_space(&s, LIMIT_ROOM_MARGIN_SIZE - LIMIT_KIB);
+    EXPECT_UINT(draw_until_refused(&s, &own), 0);
+    EXPECT_OK(drop_in_transaction(&s));
+    solo_close(&s);
+}

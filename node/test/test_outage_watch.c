@@ -58,3 +58,15 @@ TEST(outage_watch, rules_run_although_the_leader_keeps_changing)
     }
     EXPECT(s <= 250);
 }
+
+TEST(outage_watch, rules_wait_after_a_disk_has_stopped_writes_for_more_than_a_moment)
+{
+    struct outage_watch w = {.speed = 1, .opened_wall_ms = START};
+    EXPECT_INT(outage_watch_note_disks(&w, true, 1000), 0);
+    EXPECT_INT(outage_watch_note_disks(&w, false, 2000), 0);
+    EXPECT_INT(outage_watch_note_disks(&w, true, 10000), 0);
+    EXPECT_INT(outage_watch_note_disks(&w, true, 39000), 0);
+    EXPECT_INT(outage_watch_wait_ms(&w, 39000), 0);
+    EXPECT_INT(outage_watch_note_disks(&w, false, 40000), 30000);
+    EXPECT_INT(outage_watch_wait_ms(&w, 40000), 30000 + OUTAGE_MARGIN_MS);
+}

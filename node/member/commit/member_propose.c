@@ -403,7 +403,7 @@ static void propose_here(struct member *m, const struct command *command, struct
         return;
     }
     struct reserve_draw draw;
-    bool room = member_reserve_admit(m, command, &draw, &e) == ERR_OK;
+    bool room = member_reserve_admit(m, command, r, &draw, &e) == ERR_OK;
     if (member_kept_delay(m, command, r)) {
         return;
     }

@@ -36,13 +36,17 @@ static void renew(struct member *m)
     }
 }
 
+static uint64_t quarter_size(const struct member *m)
+{
+    uint64_t share = m->disk_space.measured.unit / SEGMENT_SHARE;
+    return (share > 0 && share < ALLOWANCE_SIZE ? share : ALLOWANCE_SIZE) / QUARTERS;
+}
+
 /* The first command after a checkpoint may exceed its kind's part, or it could never pass. */
 static bool is_within_allowance(const struct member *m, struct reserve_draw draw)
 {
-    uint64_t share = m->disk_space.measured.unit / SEGMENT_SHARE;
-    uint64_t allowance = share > 0 && share < ALLOWANCE_SIZE ? share : ALLOWANCE_SIZE;
     uint64_t spent = m->reserve.spent[draw.use];
-    return spent == 0 || spent + draw.size <= allowance / QUARTERS * quarters[draw.use];
+    return spent == 0 || spent + draw.size <= quarter_size(m) * quarters[draw.use];
 }
 
 static bool fits_log(const struct member *m, struct reserve_draw draw)
@@ -58,6 +62,23 @@ static bool is_backed(const struct member *m, struct reserve_draw draw)
     const uint64_t *spent = m->reserve.spent;
     uint64_t size = spent[SPACE_USE_DELETES] + spent[SPACE_USE_REFRESHES] + draw.size;
     return COPIES * size <= member_disk_space_spare(m);
+}
+
+/* A table control draws the ids of new rows. */
+static bool stores_alerts(const struct member *m, const struct command *command,
+                          const struct member_request *r)
+{
+    return (command->kind == COMMAND_TRANSACTION || command->kind == COMMAND_TABLE_CONTROL) &&
+           r->actor.user == ACTOR_NODE && r != &m->proposer.recall.proposal;
+}
+
+/* Alerts leave the whole allowance of the log to the commands that free space. */
+static bool has_room_for_alerts(const struct member *m, struct reserve_draw draw)
+{
+    uint64_t log_size = m->proposer.batch.size + draw.size + (QUARTERS * quarter_size(m));
+    return m->reserve.alerts_size + draw.size <= quarter_size(m) &&
+           log_size <= member_disk_space_for_appends(m).all && is_backed(m, draw) &&
+           !member_checkpoint_lacks_space(m);
 }
 
 /* A refresh stores more. That pays only if a statement or a retention waits for it. */
@@ -98,7 +119,8 @@ static enum err_code ration(struct member *m, const struct command *command,
 }
 
 enum err_code member_reserve_admit(struct member *m, const struct command *command,
-                                   struct reserve_draw *out, struct err *e)
+                                   const struct member_request *r, struct reserve_draw *out,
+                                   struct err *e)
 {
     *out = (struct reserve_draw){.use = SPACE_USE_GROWS};
     if (command_has(command->kind, COMMAND_FREES_SPACE)) {
@@ -107,6 +129,7 @@ enum err_code member_reserve_admit(struct member *m, const struct command *comma
     if (member_disk_space_for(m, command->body.size, e) == ERR_OK &&
         member_disk_space_of_majority(m, e) == ERR_OK) {
         m->reserve.unbacked_size = 0;
+        m->reserve.alerts_size = 0;
         m->reserve.refuses_refreshes = false;
         return ERR_OK;
     }
@@ -115,6 +138,10 @@ enum err_code member_reserve_admit(struct member *m, const struct command *comma
     out->size = wal_record_room(command->body.size);
     catalog_unref(catalog);
     renew(m);
+    out->is_of_alerts = out->use == SPACE_USE_GROWS && stores_alerts(m, command, r);
+    if (out->is_of_alerts && has_room_for_alerts(m, *out)) {
+        return ERR_OK;
+    }
     bool grows = out->use == SPACE_USE_GROWS || is_useless_refresh(m, command);
     enum err_code code = grows ? refuse(e, "", DROPS_WORK) : ration(m, command, out, e);
     /* No drop helps while a checkpoint waits. */
@@ -125,6 +152,7 @@ enum err_code member_reserve_admit(struct member *m, const struct command *comma
 
 void member_reserve_draw(struct member *m, struct reserve_draw draw)
 {
+    m->reserve.alerts_size += draw.is_of_alerts ? draw.size : 0;
     if (draw.use != SPACE_USE_GROWS) {
         m->reserve.spent[draw.use] += draw.size;
         m->reserve.unbacked_size += draw.is_unbacked ? draw.size : 0;
