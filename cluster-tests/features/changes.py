@@ -428,7 +428,7 @@ class DropChunks(Step):
 
 
 def keep_clause(levels, excepted=None, period="100y"):
-    return (f"KEEP ROWS FOR {period}, " + ", ".join(f"{level} FOREVER" for level in levels)
+    return (f"KEEP ROWS FOR {period}" + "".join(f", {level} FOREVER" for level in levels)
             + f" EXCEPT ({excepted})" * bool(excepted))
 
 
@@ -451,11 +451,14 @@ class Expire(Step):
     def play(self, run):
         table, cutoff = run.db.tables[self.table], self.day * DAY + DAY // 2
         history = table.history
+        uses_keep = bool(history or self.day % 2)
+        table.has_own_keep |= uses_keep
 
         def retain(period):
             excepted = history and ", ".join(filter(None, map(table.name_of, history.excepted)))
+            levels = history.levels if history else ()
             run.sql(f"ALTER TABLE {self.table} " + (
-                keep_clause(history.levels, excepted, period or "100y") if history
+                keep_clause(levels, excepted, period or "100y") if uses_keep
                 else f"SET RETENTIONS = {period or 0}"))
         end = floor(cutoff, max((summary.width for summary in table.summaries()), default=1))
         retain(f"{int(run.ask('SELECT now()').rows[0][0]) - cutoff}s")

@@ -54,7 +54,7 @@ class Manual(unittest.TestCase):
 
     def test_an_error_or_a_warning_fails_a_page(self):
         for example in ("SELECT nothing FROM cpu;",
-                        "INSERT INTO cpu (ts, host) VALUES ('2001-01-01', 'expired');"):
+                        "INSERT INTO cpu (ts, host) VALUES ('2201-01-01', 'future');"):
             with self.assertRaisesRegex(AssertionError, re.escape(example)):
                 self.play(f"1. A step.\n\n   ```sql\n   {example}\n   ```\n")
 

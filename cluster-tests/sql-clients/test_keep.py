@@ -87,6 +87,65 @@ class Keep(fixture.ClientTest):
             self.assertEqual(self.cluster.psql(definitions, self.node, copy),
                              self.query(definitions))
 
+    def retentions(self):
+        with psycopg.connect(self.dsn, row_factory=psycopg.rows.dict_row) as connection:
+            return {row["table_name"]: row["retention"]
+                    for row in connection.execute("SHOW TABLES")}
+
+    def test_a_database_without_levels_changes_its_tables_and_loses_no_history(self):
+        self.fill()
+        self.query(f"ALTER TABLE air {KEEP}; CREATE TABLE plain (n int); CREATE TABLE heir "
+                   "(ts timestamptz) WITH (tsdb.hypertable, inherited_keep = 'ROWS FOR 9d, 1h "
+                   "FOREVER'); CREATE TABLE early (ts timestamptz) WITH (tsdb.hypertable)")
+        statement, before = f"ALTER DATABASE {self.database} KEEP ROWS FOR 7d", self.retentions()
+        with psycopg.connect(self.dsn, autocommit=True) as connection:
+            for text in statement, "ALTER TABLE air KEEP ROWS FOR 7d":
+                self.assertRaisesRegex(psycopg.Error, "omits the level", connection.execute, text)
+        self.assertEqual(self.retentions(), before)
+        self.query("ALTER TABLE heir DROP HISTORY")
+        self.query(statement)
+        write(self.cluster, self.node, self.database, "later v=1")
+        self.assertLessEqual({"air": "30d", "heir": "9d", "early": "7d", "water": "7d",
+                              "later": "7d"}.items(), self.retentions().items())
+        definition = self.query("SHOW CREATE TABLE water")
+        self.assertIn("retention_start", definition)
+        self.query(statement)
+        self.assertEqual(self.query("SHOW CREATE TABLE water"), definition)
+        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOREVER")
+        self.assertEqual(self.retentions()["water"], before["water"])
+        self.query(f"ALTER DATABASE {self.database} {KEEP}")
+        self.assertIn("1d FOREVER", self.query("SHOW CREATE TABLE water"))
+
+    def test_a_table_without_levels_is_dumped_expires_and_is_restored(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.fill()
+        self.query("CREATE TABLE h (ts timestamptz) WITH (tsdb.hypertable, keep = 'ROWS FOR 9d');"
+                   "CREATE TABLE days (ts date) WITH (tsdb.hypertable, tsdb.partition_column = ts);"
+                   "ALTER TABLE days KEEP ROWS FOR 8d")
+        self.query("CHECKPOINT")
+        told = self.run_program("psql", "-Xc", "ALTER TABLE water KEEP ROWS FOR 7d", self.dsn)
+        self.assertRegex(told.stderr, "(?s)200 rows of .* will expire.* leave no history")
+        self.assertLessEqual({"h": "9d", "days": "8d", "water": "7d"}.items(),
+                             self.retentions().items())
+        copies = f"d{next(self.numbers)}", self.new_database()
+        self.cluster.run("export", self.database, f"{folder}/export")
+        self.cluster.run("import", f"{folder}/export", "--database", copies[0])
+        self.run_program("psql", "-XAtq", "-vON_ERROR_STOP=1", "-f-",
+                         self.cluster.dsn(self.node, copies[1]),
+                         stdin=self.run_program("pg_dump", self.dsn).stdout)
+        count = "SELECT count(*) FROM water"
+        state = f"SHOW CREATE TABLE water; SHOW CREATE TABLE h; SHOW CREATE TABLE days; {count}"
+        self.query("CHECKPOINT")
+        for copy in copies:
+            self.assertEqual(self.cluster.psql(state, self.node, copy), self.query(state))
+        (checkpoint,) = [line.split("|")[0] for line in self.query("SHOW CHECKPOINTS").splitlines()
+                         if f"|{self.database}.water|" in line]
+        self.assertEqual(self.query(count), "200")
+        self.query("ALTER TABLE water SET (retention_start = '2000-01-01')")
+        self.cluster.wait("the expiry", lambda: self.query(count) == "0")
+        self.query(f"RESTORE TABLE water FROM CHECKPOINT {checkpoint}")
+        self.assertEqual(self.query(count), "200")
+
     def fill(self):
         for stage in STAGES:
             write(self.cluster, self.node, self.database, stage)

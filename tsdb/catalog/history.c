@@ -147,7 +147,7 @@ static enum err_code replace_levels(struct catalog *c, const struct table *remov
     return code;
 }
 
-static bool follows_database(const struct table *t)
+bool history_follows_database(const struct table *t)
 {
     return table_can_have_history(t) && !t->declared.history.is_own && !t->declared.is_filling;
 }
@@ -157,7 +157,7 @@ static bool follows_database(const struct table *t)
 static enum err_code inherit(struct catalog *c, const struct table **t, struct err *e)
 {
     const struct database *d = catalog_find_database(c, bytes_str((*t)->database));
-    if (d == NULL || d->history.level_count == 0 || !follows_database(*t) ||
+    if (d == NULL || d->history.level_count == 0 || !history_follows_database(*t) ||
         table_has_history(*t)) {
         return ERR_OK;
     }
@@ -205,7 +205,7 @@ static enum err_code impose(struct catalog *c, const struct table *t, const stru
                             uint64_t start_ms, struct err *e)
 {
     uint64_t retention_ms = d->history.level_count > 0 ? d->retention_ms : t->retention_ms;
-    if (!follows_database(t) ||
+    if (!history_follows_database(t) ||
         (retention_ms == t->retention_ms &&
          history_policy_has_same_levels(&t->declared.history, &d->history))) {
         return ERR_OK;

@@ -23,6 +23,8 @@ enum { HISTORY_WORD_ID_FIRST = 2 }; /* follows the start and the row count of a 
 /* Lists the levels of 't', finest first, and returns their number. */
 size_t history_levels_of(const struct catalog *c, const struct table *t,
                          const struct table *out[ROLLUP_LEVELS_MAX]);
+/* Whether a KEEP of its database applies to 't'. */
+bool history_follows_database(const struct table *t);
 
 /* --- history_level.c --- */
 

@@ -42,8 +42,13 @@ enum err_code history_policy_check_change(const struct history_policy *before,
     if (p->level_count == 0 || kept == before->level_count) {
         return ERR_OK;
     }
+    return history_policy_refuse_omission(before->levels[kept].width_ms, name, e);
+}
+
+enum err_code history_policy_refuse_omission(uint64_t width_ms, const char *name, struct err *e)
+{
     struct buf width = {0};
-    history_print_period(before->levels[kept].width_ms, &width);
+    history_print_period(width_ms, &width);
     (void)err_set(e, ERR_INVALID,
                   "KEEP omits the level %.*s of \"%.63s\", whose history would be lost: list it "
                   "too, or use DROP HISTORY first",

@@ -27,6 +27,8 @@ MUST_CHECK enum err_code history_policy_check(const struct history_policy *p, st
 MUST_CHECK enum err_code history_policy_check_change(const struct history_policy *before,
                                                      const struct history_policy *p,
                                                      const char *name, struct err *e);
+/* Returns that error for one level. */
+enum err_code history_policy_refuse_omission(uint64_t width_ms, const char *name, struct err *e);
 bool history_policy_has_same_levels(const struct history_policy *a, const struct history_policy *b);
 /* Returns how long a level is kept: at least as long as the rows and the finer levels. */
 uint64_t history_policy_retention(const struct history_policy *p, size_t level, uint64_t rows_ms);

@@ -174,7 +174,7 @@ static void *parse_alter(struct sql_parser *p)
         return d;
     }
     if (sql_accept(p, "drop history") || sql_accept(p, "drop all history")) {
-        d->keep = sql_new(p->arena, 1, sizeof *d->keep);
+        d->keep = &keep_clause_drop;
         return d;
     }
     if (sql_accept(p, "reset")) {

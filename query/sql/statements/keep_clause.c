@@ -6,14 +6,18 @@
 
 #include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/parser/sql_print.h"
+#include "sql/transaction/sql_relations.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/table_role.h"
 
 enum { GRACE_MS = 86400000 };
+
+const struct keep_clause keep_clause_drop = {.drops = true};
 
 static void refuse(struct sql_parser *p, uint32_t position, const char *reason)
 {
@@ -80,8 +84,7 @@ static void parse_level(struct sql_parser *p, struct keep_clause *k)
     level->width_ms = parse_width(p);
     level->retention_ms = parse_span(p);
     struct err e;
-    if (history_policy_check(&k->policy, &e) != ERR_OK ||
-        table_check_retention(k->rows_ms, &e) != ERR_OK) {
+    if (history_policy_check(&k->policy, &e) != ERR_OK) {
         refuse(p, position, e.text);
     } else if (history_policy_retention(&k->policy, i, k->rows_ms) != level->retention_ms) {
         refuse(p, position,
@@ -95,16 +98,20 @@ const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
     struct sql_context *c = p->arena->context;
     struct keep_clause *k = sql_new(p->arena, 1, sizeof *k);
     sql_expect(p, "rows");
+    uint32_t position = p->token.position;
     k->rows_ms = parse_span(p);
+    struct err e;
+    if (table_check_retention(k->rows_ms, &e) != ERR_OK) {
+        refuse(p, position, e.text);
+    }
     while (!sql_failed(c) && sql_accept(p, ",")) {
         parse_level(p, k);
     }
     if (p->token.kind != SQL_TOKEN_END && isdigit((unsigned char)p->token.text[0])) {
         refuse(p, p->token.position, "KEEP needs a comma before each level of history");
-    } else if (k->policy.level_count == 0) {
+    } else if (k->policy.level_count == 0 && sql_at(p, "except")) {
         refuse(p, p->token.position,
-               "KEEP needs a level of history, as in KEEP ROWS FOR 30d, 1h FOR 5y. Without "
-               "history, use SET RETENTIONS");
+               "EXCEPT needs a level of history, as in KEEP ROWS FOR 30d, 1h FOR 5y EXCEPT (note)");
     } else if (!of_table && sql_at(p, "except")) {
         refuse(p, p->token.position, "EXCEPT names columns of one table: use ALTER TABLE ... KEEP");
     } else if (sql_accept(p, "except")) {
@@ -117,9 +124,8 @@ const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *t
 {
     struct sql_parser p;
     sql_parser_init(&p, a, bytes_str(text));
-    const struct keep_clause *k = of_table && sql_accept(&p, "off")
-                                      ? sql_new(a, 1, sizeof *k)
-                                      : keep_clause_parse(&p, of_table);
+    const struct keep_clause *k =
+        of_table && sql_accept(&p, "off") ? &keep_clause_drop : keep_clause_parse(&p, of_table);
     if (p.token.kind != SQL_TOKEN_END) {
         sql_syntax_error(&p);
     }
@@ -138,6 +144,17 @@ bool keep_is_available(struct sql_context *c)
     return sql_fail_with(c, &e);
 }
 
+bool keep_check_levels(struct sql_context *c, const struct history_policy *old,
+                       const struct keep_clause *k, const char *name)
+{
+    struct err e;
+    if (k->policy.level_count > 0 || old->level_count == 0) {
+        return true;
+    }
+    (void)history_policy_refuse_omission(old->levels[0].width_ms, name, &e);
+    return sql_fail_definition(c, &e);
+}
+
 uint64_t keep_start_ms(const struct sql_context *c)
 {
     return sql_now_ms(c) + GRACE_MS;
@@ -148,10 +165,11 @@ void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k)
     if (k->rows_ms > 0) {
         struct buf period = {0};
         history_print_period(k->rows_ms, &period);
-        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
-                           "rows older than %s begin to expire in a day, once their history is "
-                           "stored. Load old rows before then",
-                           sql_keep_buf(x->arena, &period));
+        sql_session_notice(
+            x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+            "rows older than %s begin to expire in a day, %s", sql_keep_buf(x->arena, &period),
+            k->policy.level_count > 0 ? "once their history is stored. Load old rows before then"
+                                      : "and leave no history");
     }
 }
 
@@ -199,12 +217,14 @@ static const char *remark_on(const struct table *t, const struct keep_clause *k)
         return NULL;
     }
     if (!table_can_have_history(t)) {
-        return "gets no history, because its time is no timestamp";
+        return k->policy.level_count > 0
+                   ? "gets no history, because its time is no timestamp"
+                   : "stays as it is, because its time is no timestamp: use ALTER TABLE ... KEEP";
     }
     if (t->declared.history.is_own) {
         return "stays as it is, because it has its own KEEP or DROP HISTORY";
     }
-    if (history_column_count(t) > HISTORY_COLUMNS_MAX) {
+    if (k->policy.level_count > 0 && history_column_count(t) > HISTORY_COLUMNS_MAX) {
         return "has too many columns for history, so its rows do not expire: leave some out with "
                "ALTER TABLE ... KEEP ... EXCEPT";
     }
@@ -218,14 +238,90 @@ static bool propose(struct sql_execution *x, const char *name, const struct keep
 {
     struct buf policy = {0};
     struct buf body = {0};
+    CHECK(k->drops == (k->policy.level_count == 0));
     history_policy_encode(&k->policy, &policy);
     wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
     wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
     wire_put_uint(&body, PB_KEEP_HISTORY_RETENTION_MS, k->rows_ms);
     wire_put_uint(&body, PB_KEEP_HISTORY_START_MS, start_ms);
     buf_deinit(&policy);
-    return sql_define(x, COMMAND_KEEP_HISTORY, &body, k->policy.level_count == 0, ERR_OK);
+    return sql_define(x, COMMAND_KEEP_HISTORY, &body, k->drops, ERR_OK);
 }
+
+static void tell_of_tables(struct sql_execution *x, const struct catalog *before, const char *name,
+                           const struct keep_clause *k)
+{
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
+        if (remark_on(t, k) != NULL) {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "table \"%.63s\" %s",
+                               t->name, remark_on(t, k));
+        }
+    }
+}
+
+/* --- a database without levels, for which no single command exists --- */
+
+static bool check_database_levels(struct sql_context *c, const char *name,
+                                  const struct keep_clause *k)
+{
+    const struct database *d = catalog_find_database(c->catalog, bytes_str(name));
+    return d == NULL || keep_check_levels(c, &d->history, k, name);
+}
+
+static bool set_default_retention(struct sql_execution *x, const char *name, uint64_t ms)
+{
+    struct buf body = {0};
+    wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, name);
+    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, ms);
+    return sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK);
+}
+
+/* Returns whether the table has changed. */
+static bool set_table_retention(struct sql_execution *x, const struct table *t,
+                                const struct keep_clause *k)
+{
+    if (!history_follows_database(t) ||
+        !keep_check_levels(x->context, &t->declared.history, k, t->name) ||
+        t->retention_ms == k->rows_ms || !sql_relation_lock(x, t, LOCK_ACCESS_EXCLUSIVE)) {
+        return false;
+    }
+    struct table *changed = table_copy(t);
+    changed->retention_ms = k->rows_ms;
+    if (changed->retention_start_ms < keep_start_ms(x->context)) {
+        changed->retention_start_ms = keep_start_ms(x->context);
+    }
+    return sql_relation_put(x, t, changed, NULL) != NULL;
+}
+
+static void keep_only_rows(struct sql_execution *x, const struct catalog *before, const char *name,
+                           const struct keep_clause *k)
+{
+    bool has_changed = false;
+    if (!check_database_levels(x->context, name, k)) {
+        return;
+    }
+    const struct table *t = NULL;
+    for (size_t at = 0; sql_continue(x->context) &&
+                        (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
+        has_changed |= set_table_retention(x, t, k);
+    }
+    if (!set_default_retention(x, name, k->rows_ms)) {
+        return;
+    }
+    if (has_changed) {
+        keep_tell_of_start(x, k);
+    }
+    if (k->rows_ms > 0) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "in tables that are created later, rows older than %s expire at once; "
+                           "a later hypertable needs its own KEEP",
+                           period_text(x->arena, k->rows_ms));
+    }
+    tell_of_tables(x, before, name, k);
+}
+
+/* --- the statements of a database --- */
 
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k)
 {
@@ -234,11 +330,14 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         return;
     }
     const struct database *d = catalog_find_database(before, bytes_str(name));
-    bool drops = k->policy.level_count == 0;
-    if (!propose(x, name, k, drops ? 0 : keep_start_ms(x->context))) {
+    if (!k->drops && k->policy.level_count == 0) {
+        keep_only_rows(x, before, name, k);
         return;
     }
-    if (drops) {
+    if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context))) {
+        return;
+    }
+    if (k->drops) {
         keep_tell_of_drop(x, name, d != NULL ? d->retention_ms : 0);
         return;
     }
@@ -249,13 +348,7 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     if (d != NULL) {
         keep_tell_of_shortening(x, &d->history, k);
     }
-    const struct table *t = NULL;
-    for (size_t at = 0; (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
-        if (remark_on(t, k) != NULL) {
-            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "table \"%.63s\" %s",
-                               t->name, remark_on(t, k));
-        }
-    }
+    tell_of_tables(x, before, name, k);
 }
 
 void keep_set_default(struct sql_execution *x, const char *name, const char *text)
@@ -266,6 +359,10 @@ void keep_set_default(struct sql_execution *x, const char *name, const char *tex
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "the KEEP of a database cannot be reset");
         sql_hint(c, "ALTER DATABASE ... DROP HISTORY removes it, with the history of the tables.");
     } else if (!sql_failed(c) && keep_is_available(c) && sql_need_database(x, name)) {
-        (void)propose(x, name, k, 0);
+        if (k->policy.level_count > 0) {
+            (void)propose(x, name, k, 0);
+        } else if (check_database_levels(c, name, k)) {
+            (void)set_default_retention(x, name, k->rows_ms);
+        }
     }
 }

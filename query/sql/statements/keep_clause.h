@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The clause KEEP of ALTER TABLE and ALTER DATABASE (tsdb/catalog/history.h).
  *
- *   KEEP ROWS span, width span [, ...] [EXCEPT (column [, ...])]        span: FOR period | FOREVER */
+ *   KEEP ROWS span [, width span [, ...] [EXCEPT (column [, ...])]]    span: FOR period | FOREVER */
 #ifndef TIDEMARK_SQL_STATEMENTS_KEEP_CLAUSE_H
 #define TIDEMARK_SQL_STATEMENTS_KEEP_CLAUSE_H
 
 #include "sql/statements/definitions.h"
 
-/* All zero for DROP HISTORY. */
 struct keep_clause {
+    bool drops;       /* DROP HISTORY; the other fields are zero */
     uint64_t rows_ms; /* 0: for ever */
     struct history_policy policy;
     struct sql_list excepted; /* names of columns */
 };
+
+extern const struct keep_clause keep_clause_drop;
 
 /* Parses what follows the word KEEP. */
 const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table);
@@ -20,6 +22,10 @@ const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table)
 const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *text, bool of_table);
 /* Fails below cluster version 5. */
 bool keep_is_available(struct sql_context *c);
+/* Fails if 'k' has no level, but the table or database 'name' has one. The catalog would take that
+ * for DROP HISTORY. */
+bool keep_check_levels(struct sql_context *c, const struct history_policy *old,
+                       const struct keep_clause *k, const char *name);
 /* The retention start that a changed KEEP sets, which is a day ahead. */
 uint64_t keep_start_ms(const struct sql_context *c);
 void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k);

@@ -82,16 +82,25 @@ static void run_keep(struct table_draft *d, const struct keep_clause *k)
 {
     struct sql_context *c = d->x->context;
     struct table *t = d->table;
+    if (!keep_check_levels(c, &t->declared.history, k, t->name)) {
+        return;
+    }
     check_excepted(c, d->before, k->excepted);
     bool has_changed = set_excepted(t, k->excepted) || t->retention_ms != k->rows_ms ||
                        !history_policy_has_same_levels(&t->declared.history, &k->policy);
     t->declared.history = k->policy;
-    t->declared.history.is_own = true;
+    t->declared.history.is_own = table_can_have_history(t);
     t->retention_ms = k->rows_ms;
     if (has_changed && t->retention_start_ms < keep_start_ms(c)) {
         t->retention_start_ms = keep_start_ms(c);
     }
-    if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) != NULL && has_changed) {
+    if (k->policy.level_count == 0) {
+        /* This also counts the rows that will expire, because nothing remains of them. */
+        if (table_draft_put(d) != NULL && has_changed) {
+            keep_tell_of_start(d->x, k);
+        }
+    } else if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) != NULL &&
+               has_changed) {
         keep_tell_of_start(d->x, k);
         keep_tell_of_shortening(d->x, &d->before->declared.history, k);
         tell_of_columns(d);
@@ -122,6 +131,23 @@ static bool drops_column(struct sql_context *c, const struct table *t, struct sq
            catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5;
 }
 
+static void check_target(struct sql_context *c, struct sql_named named,
+                         const struct alter_table *alter)
+{
+    const struct keep_clause *k = alter->history->keep;
+    if (k != NULL && k->policy.level_count == 0) {
+        if (table_has_row_ids(named.table) || named.table->internal || named.index != NULL) {
+            sql_fail(c, SQLSTATE_WRONG_OBJECT_TYPE,
+                     "KEEP needs a time-series table, and \"%s\" is none", alter->name.name);
+        }
+    } else if (!table_can_have_history(named.table) || named.index != NULL) {
+        sql_fail(
+            c, SQLSTATE_WRONG_OBJECT_TYPE,
+            "\"%s\" cannot keep history, which needs a time-series table whose time is a timestamp",
+            alter->name.name);
+    }
+}
+
 bool alter_history_run(struct sql_execution *x, struct sql_named named,
                        const struct alter_table *alter)
 {
@@ -139,12 +165,7 @@ bool alter_history_run(struct sql_execution *x, struct sql_named named,
         }
         return true;
     }
-    if (!table_can_have_history(named.table) || named.index != NULL) {
-        sql_fail(
-            c, SQLSTATE_WRONG_OBJECT_TYPE,
-            "\"%s\" cannot keep history, which needs a time-series table whose time is a timestamp",
-            alter->name.name);
-    }
+    check_target(c, named, alter);
     if (h->view.name != NULL && keep_is_available(c)) {
         alter_history_load(x, named.table, h->view);
         return true;
@@ -175,6 +196,6 @@ void draft_apply_keep(struct table_draft *d, const struct create_table *t)
         (void)set_excepted(d->table, k->excepted);
         d->table->declared.history = k->policy;
         d->table->declared.history.is_own = is_own;
-        d->table->retention_ms = k->policy.level_count > 0 ? k->rows_ms : d->table->retention_ms;
+        d->table->retention_ms = k->drops ? d->table->retention_ms : k->rows_ms;
     }
 }

@@ -6,7 +6,11 @@ TEST(keep_clause, an_unfit_policy_is_refused_with_its_reason)
     static const char *const cases[][2] = {
         {"ALTER TABLE m KEEP ROWS FOR 6M, 1h FOREVER", "mon for months"},
         {"ALTER TABLE m KEEP ROWS FOR 0d, 1h FOREVER", "FOREVER"},
-        {"ALTER TABLE m KEEP ROWS FOR 1d", "needs a level"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d", "omits the level 1h"},
+        {"ALTER DATABASE d KEEP ROWS FOREVER", "omits the level 1h"},
+        {"ALTER DATABASE d SET default_keep = 'ROWS FOR 1d'", "omits the level 1h"},
+        {"ALTER TABLE m KEEP ROWS FOR 1d EXCEPT (s)", "needs a level"},
+        {"CREATE TABLE p (n int); ALTER TABLE p KEEP ROWS FOR 1d", "time-series"},
         {"ALTER TABLE m KEEP ROWS FOR 9d, 1h FOR 8d", "at least as long"},
         {"ALTER TABLE m KEEP ROWS FOR 1d, 1h FOR 8d, 90m FOREVER", "multiple"},
         {"ALTER TABLE m KEEP ROWS FOR 1d, 1d FOREVER", "omits the level 1h"},
