@@ -191,7 +191,7 @@ static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
         (void)cli_usage(cli, "unknown command '%s%s%s'; did you mean '%s'?",
                         group ? w->text[0] : "", group ? " " : "", word, near);
     } else {
-        (void)cli_usage(cli, "unknown command '%s%s%s'; 'tidemark --help' lists the commands",
+        (void)cli_usage(cli, "unknown command '%s%s%s'; 'tidemark help --all' lists the commands",
                         group ? w->text[0] : "", group ? " " : "", word);
     }
     mem_free(words);
@@ -199,13 +199,13 @@ static enum cli_exit unknown_command(struct cli *cli, const struct words *w)
     return CLI_USAGE;
 }
 
-static bool wants_help(int argc, char **argv)
+static bool has_switch(int argc, char **argv, const char *name)
 {
     for (int i = 1; i < argc; i++) {
         if (strcmp(argv[i], "--") == 0) {
             return false;
         }
-        if (strcmp(argv[i], "--help") == 0 || strcmp(argv[i], "-h") == 0) {
+        if (strcmp(argv[i], name) == 0) {
             return true;
         }
     }
@@ -314,13 +314,17 @@ static enum cli_exit find_and_run(struct cli *cli, int argc, char **argv,
         argv[1] += strlen("--"); /* treat the conventional --version as the command "version" */
     }
     struct words words = find_words(argc, argv);
-    bool help = wants_help(argc, argv);
+    bool help = has_switch(argc, argv, "--help") || has_switch(argc, argv, "-h");
     if (words.count > 0 && strcmp(words.text[0], "help") == 0) {
         help = true;
         words = find_words(argc - words.place[0], argv + words.place[0]);
     }
+    if (words.count == 0 && help && has_switch(argc, argv, "--all")) {
+        help_overview(cli->commands, cli->command_count, world->out);
+        return CLI_OK;
+    }
     if (words.count == 0) {
-        help_overview(cli->commands, cli->command_count, help ? world->out : world->err);
+        help_summary(help ? world->out : world->err);
         return help ? CLI_OK : CLI_USAGE;
     }
     size_t used = 0;

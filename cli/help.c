@@ -115,12 +115,13 @@ static const struct {
 
 enum { SECTION_COUNT = sizeof sections / sizeof sections[0] };
 
-static const char examples[] = "Examples:\n"
-                               "  tidemark status --endpoints db1:7070,db2:7070,db3:7070\n"
-                               "  tidemark sql -e 'CREATE DATABASE plant'\n"
-                               "  tidemark import readings.csv --table plant.readings --create\n"
-                               "  tidemark backup backups --keep 7\n"
-                               "  tidemark cluster init production --hosts db1,db2,db3\n";
+static const char examples[] =
+    "Examples:\n"
+    "  tidemark status --endpoints db1:7070,db2:7070,db3:7070\n"
+    "  tidemark sql -e 'CREATE DATABASE plant'\n"
+    "  tidemark import readings.csv --table plant.readings --create --tags device\n"
+    "  tidemark backup backups --keep 7\n"
+    "  tidemark cluster init production --hosts db1,db2,db3\n";
 
 static size_t section_of(const struct cli_command *c)
 {
@@ -131,6 +132,27 @@ static size_t section_of(const struct cli_command *c)
         section++;
     }
     return section;
+}
+
+void help_summary(FILE *out)
+{
+    (void)fprintf(out,
+                  "Usage: tidemark [FLAGS] COMMAND [ARGUMENTS]\n\n%s\n"
+                  "Common commands:\n"
+                  "  status          show the nodes and their health\n"
+                  "  sql             run SQL statements, from a file, -e or a prompt\n"
+                  "  import          load CSV, JSON, line protocol or an export\n"
+                  "  export          write a database or a table as CSV or Parquet\n"
+                  "  backup          copy the cluster's data to a directory or a bucket\n"
+                  "  cluster init    write the configuration and certificates of a new cluster\n"
+                  "  user            create users, and grant privileges\n"
+                  "  node            add, replace and remove nodes\n"
+                  "  settings        show and change the cluster's settings\n"
+                  "  upgrade         show and finalize an upgrade\n"
+                  "\n"
+                  "Connect with --endpoints (default 127.0.0.1:7070), --ca-file and --user.\n"
+                  "See 'tidemark help COMMAND', or 'tidemark help --all' for all commands.\n",
+                  examples);
 }
 
 void help_overview(const struct cli_command *commands, size_t count, FILE *out)
@@ -178,6 +200,6 @@ void help_command(const struct cli_command *command, FILE *out)
     for (size_t i = 0; i < command->flag_count; i++) {
         put_flag(out, &command->flags[i]);
     }
-    (void)fprintf(out, "\n'tidemark --help' lists the flags for every command, such as "
+    (void)fprintf(out, "\n'tidemark help --all' lists the flags for every command, such as "
                        "--endpoints, --user and --format.\n");
 }

@@ -14,6 +14,8 @@ struct help_flag {
 
 struct help_flag help_flag_of(const struct flag_definition *f);
 
+/* Prints the commands of a first week, on a screen of 80 by 24 characters. */
+void help_summary(FILE *out);
 /* Prints all commands, one per line, and the global flags. */
 void help_overview(const struct cli_command *commands, size_t count, FILE *out);
 /* Prints the commands whose first word is 'group'. */

@@ -113,7 +113,7 @@ TEST(cli, says_what_is_wrong_with_a_command_line)
         {{"thingg", "show"}, "tidemark: unknown command 'thingg'; did you mean 'thing'?\n"},
         {{"thing", "shoow"}, "tidemark: unknown command 'thing shoow'; did you mean 'show'?\n"},
         {{"frobnicate"},
-         "tidemark: unknown command 'frobnicate'; 'tidemark --help' lists the commands\n"},
+         "tidemark: unknown command 'frobnicate'; 'tidemark help --all' lists the commands\n"},
         {{"thing", "show", "a", "b"},
          "tidemark: unexpected argument 'b'; usage: tidemark thing show [NAME]\n"},
         {{"thing", "fail"}, "tidemark: missing argument; usage: tidemark thing fail WHAT\n"},
@@ -150,12 +150,15 @@ TEST(cli, help_is_data_when_asked_for_and_a_message_when_not)
 {
     struct ran r = RUN("--help");
     EXPECT_INT(r.code, CLI_OK);
+    EXPECT_CONTAINS(r.out, "help --all");
+    r = RUN("help", "--all");
+    EXPECT_INT(r.code, CLI_OK);
     EXPECT_CONTAINS(r.out, "thing show [NAME]");
     EXPECT_STR(r.err, "");
     r = run_at(false, NULL, (const char *const[]){NULL});
     EXPECT_INT(r.code, CLI_USAGE);
     EXPECT_STR(r.out, "");
-    EXPECT_CONTAINS(r.err, "thing show [NAME]");
+    EXPECT_CONTAINS(r.err, "help --all");
     r = RUN("thing", "show", "-h");
     EXPECT_INT(r.code, CLI_OK);
     EXPECT_CONTAINS(r.out, "--limit N");

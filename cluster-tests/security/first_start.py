@@ -97,7 +97,14 @@ class FirstStart(unittest.TestCase):
     def test_help_begins_with_examples_and_what_is_common(self):
         self.assertRegex(self.shell("tidemarkd --help"),
                          r"(?s)Examples:.*Common options:\n  --data-dir.*--peers.*Buckets:")
-        overview = self.shell("tidemark help")
+        summary = self.shell("tidemark --help")
+        self.assertLess(len(summary.splitlines()), 24)
+        self.assertLessEqual(max(map(len, summary.splitlines())), 80)
+        commands = re.findall(r"\n  ([a-z ]+?)  ", summary)
+        self.assertIn("cluster init", commands)
+        for command in commands:
+            self.assertIn(command, self.shell(f"tidemark help {command}"))
+        overview = self.shell("tidemark help --all")
         self.assertRegex(overview, r"(?s)Examples:.*Common commands:\n  status")
         others = overview.split("Other commands:")[1].split("\n\n")[0]
         self.assertEqual(re.findall(r"\n  (\S+)", others), ["version", "completion", "man-page"])

@@ -98,7 +98,7 @@ class Jobs(unittest.TestCase):
         container = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]["containers"][0]
         version = self.job("tidemarkd", "--version").stdout.split()[1]
         self.assertEqual(container["image"], f"tidemark:{version}")
-        usage = self.job("tidemark", "--help").stdout
+        usage = self.job("tidemark", "help", "--all").stdout
         for variable in container["env"]:
             self.assertTrue(variable["name"] in usage or variable["name"].startswith("AWS_"))
         for _ in range(8):

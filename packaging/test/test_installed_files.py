@@ -63,7 +63,8 @@ class Installed(unittest.TestCase):
 
     def test_the_client_page_has_every_command_with_its_flags(self):
         sections = re.split(r"^   tidemark ", self.page_of("tidemark"), flags=re.MULTILINE)[1:]
-        listed = self.help_of("tidemark").split("Common commands:")[1].split("\nFlags for")[0]
+        overview = self.help_of("tidemark", "help", "--all")
+        listed = overview.split("Common commands:")[1].split("\nFlags for")[0]
         commands = re.findall(r"^  ([a-z-]+(?: [a-z-]+)?)\s", listed, re.MULTILINE)
         self.assertIn("table create", commands)
         self.assertEqual(len(sections), len(commands))
