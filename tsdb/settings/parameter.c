@@ -139,6 +139,19 @@ static const char *translate_word(const struct parameter *p, const char *text)
     return text;
 }
 
+/* The log has the number, which every release can apply. */
+static const char *translate_wal_level(const char *text)
+{
+    static const char *const levels[][2] = {
+        {"off", "0"}, {"sync", "1"}, {"flush", "2"}, {"byrl", "3"}};
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        if (ascii_is_word(bytes_str(text), levels[i][0])) {
+            return levels[i][1];
+        }
+    }
+    return text;
+}
+
 const char *parameter_translate(const struct parameter *p, const char *text, bool own_first,
                                 char room[PARAMETER_NUMBER_SIZE])
 {
@@ -155,6 +168,9 @@ const char *parameter_translate(const struct parameter *p, const char *text, boo
         /* -1 means no limit. */
         (void)snprintf(room, PARAMETER_NUMBER_SIZE, "%" PRId64, p->setting->max);
         return room;
+    }
+    if (p->setting->key == SETTING_KEY_TS_WAL_LEVEL) {
+        return translate_wal_level(text);
     }
     if (p->setting->type == SETTING_DURATION) {
         uint64_t ms = 0;

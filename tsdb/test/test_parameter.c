@@ -19,6 +19,17 @@ static const char *set(const char *name, const char *text, bool own_first)
     return code == ERR_OK ? canonical : err_name(code);
 }
 
+TEST(parameter, a_wal_level_has_a_name)
+{
+    for (int own_first = 0; own_first <= 1; own_first++) {
+        EXPECT_STR(set("ts.wal.wal_level", "off", own_first), "0");
+        EXPECT_STR(set("ts.wal.wal_level", "SYNC", own_first), "1");
+        EXPECT_STR(set("ts.wal.wal_level", "flush", own_first), "2");
+        EXPECT_STR(set("ts.wal.wal_level", "byrl", own_first), "3");
+        EXPECT_STR(set("ts.wal.wal_level", "on", own_first), err_name(ERR_INVALID));
+    }
+}
+
 TEST(parameter, the_age_for_tiering_needs_a_unit)
 {
     for (int own_first = 0; own_first <= 1; own_first++) {
