@@ -283,6 +283,17 @@ class Standalone(Journey, Console):
         self.assertEqual(page.texts(".cardinality td td"), ["pod", "7", "7", "__name__", "1", "7"])
         shoot("cardinality")
 
+    def test_the_cluster_page_lists_the_common_settings_first(self):
+        go_to("Cluster")
+        page.click("#settings-show", "Show")
+        page.find("#settings td", "wal_buffers")
+        names = page.texts("#settings td:first-child")
+        self.assertIn("ts.wal.wal_level", names)
+        tunes = ["For tuning" in name for name in names]
+        self.assertEqual((tunes, tunes[-1]), (sorted(tunes), True))
+        page.script("document.querySelector('#settings').scrollIntoView()")
+        shoot("settings")
+
     def test_the_tables_page_lists_the_checkpoint_before_a_drop(self):
         for statement in ('CREATE TABLE "<b>" (n int)', "CHECKPOINT", 'DROP TABLE "<b>"'):
             self.sql(statement)

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// The Cluster page. It reads only /api/v1/nodes, which needs no leader.
-import { getNodes, poll } from './api.js';
+// The Cluster page. It polls only /api/v1/nodes, which needs no leader.
+import { getNodes, isAbort, poll, readRecords } from './api.js';
 import { announce, blank, byId, element, failure, fill, link, loading, notice, table, tableRow } from './dom.js';
 import { HOUR, MINUTE, SECOND, compareNames, count, counted, duration, size } from './format.js';
 import { withGaps } from './lines.js';
 import { Plot } from './plot.js';
 import { currentZone, wallText } from './zone.js';
 
+const SETTINGS = `SELECT name, current_setting(name) AS value, short_desc, extra_desc FROM pg_settings
+  WHERE category = 'Cluster' ORDER BY extra_desc NULLS FIRST, name`;
+const SETTING_COLUMNS = [['Setting', 'subject'], ['Value'], ['Meaning', 'advice']];
 const RATE_SPAN_MIN = MINUTE / 2, RATE_SPAN_MAX = 5 * MINUTE;
 const ROLE_TONES = { leader: 'accent', standalone: 'accent', follower: '', spare: '' };
 const BACKUP_AGE_MAX = 26 * HOUR; // as in the alert TidemarkBackupOld
@@ -167,7 +170,22 @@ async function refresh(signal) {
   drawRate(nodes.filter(isUp));
 }
 
+const settingRow = row => tableRow(SETTING_COLUMNS,
+  [[row.name, row.extra_desc && element('div.muted', row.extra_desc)], row.value, row.short_desc]);
+
+// Only on request, because it needs SQL and a leader.
+async function showSettings(signal) {
+  fill(byId('settings'), loading('Loading settings…'));
+  try {
+    fill(byId('settings'), table('Settings', SETTING_COLUMNS, (await readRecords(SETTINGS, { signal })).map(settingRow)));
+  } catch (error) {
+    fill(byId('settings'), !isAbort(error) && failure('The settings could not be listed', error));
+  }
+}
+
 export function show(signal) {
+  byId('settings-show').onclick = () => showSettings(signal);
+  fill(byId('settings'));
   fill(byId('health'), loading('Asking the nodes…'));
   poll(signal, SECOND, () => refresh(signal));
 }

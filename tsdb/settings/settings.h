@@ -48,6 +48,7 @@ struct setting {
     const char *initial;      /* the default value, in canonical form */
     const char *unit;         /* "", "ms", "rows", ... */
     const char *scope;        /* "cluster": one value for all nodes */
+    bool is_common;           /* many clusters need it; the others are for tuning */
     bool restart;             /* takes effect only after a restart */
     uint32_t cluster_version; /* first cluster version with this setting; 0: all versions */
     /* For DURATION and BYTES: PostgreSQL's unit for a bare number, such as "s" or "MB". NULL means

@@ -17,17 +17,30 @@ static const char head[] =
     "In SQL, use `SET CLUSTER SETTING NAME = VALUE` or [`ALTER SYSTEM`](parameters.md).\n"
     "`tidemark settings list` shows the current values. Each node also has [options](options.md).\n"
     "\n"
+    "```sql\n"
+    "SET CLUSTER SETTING ts.checkpoint.keep = '72h';\n"
+    "SHOW CLUSTER SETTING ts.checkpoint.keep;\n"
+    "```\n"
+    "\n"
+    "```result\n"
+    "SET CLUSTER SETTING\n"
+    "ts.checkpoint.keep\n"
+    "3d\n"
+    "```\n"
+    "\n"
     "A change takes effect at once, unless its entry says otherwise. Times and sizes have\n"
     "[units](parameters.md#units). A fraction such as `0.5` has at most three decimal places.\n";
 
-void settings_doc(struct buf *out)
+static void put_settings(bool are_common, struct buf *out)
 {
-    buf_put(out, head, sizeof head - 1);
     for (size_t i = 0; i < settings_count(); i++) {
         const struct setting *s = settings_at(i);
+        if (s->is_common != are_common) {
+            continue;
+        }
         char range[SETTING_RANGE_SIZE];
         settings_range(s, range);
-        buf_printf(out, "\n## `%s`\n\n%s\n\n", s->name, s->description);
+        buf_printf(out, "\n### `%s`\n\n%s\n\n", s->name, s->description);
         bool is_rate = strcmp(s->unit, "bytes/s") == 0;
         buf_printf(out, "The setting takes `%s`%s, and the default is `%s`.\n", range,
                    is_rate ? " per second" : "", s->initial[0] != '\0' ? s->initial : "''");
@@ -39,4 +52,16 @@ void settings_doc(struct buf *out)
                        (unsigned)s->cluster_version);
         }
     }
+}
+
+void settings_doc(struct buf *out)
+{
+    buf_printf(out, "%s\n## Common settings\n", head);
+    put_settings(true, out);
+    buf_printf(
+        out,
+        "\n## Settings for tuning\n\n"
+        "Their defaults suit most clusters. Change one when a measurement, a message or another\n"
+        "page gives you a reason.\n");
+    put_settings(false, out);
 }

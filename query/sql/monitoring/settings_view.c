@@ -113,6 +113,7 @@ static void describe_cluster_setting(struct sql_row *r, const struct parameter *
     set_value(r, "setting", p, value);
     sql_row_text(r, "unit", p->unit); /* clients know only units of time and size */
     sql_row_text(r, "category", "Cluster");
+    sql_row_text(r, "extra_desc", s->is_common ? NULL : "For tuning.");
     sql_row_text(r, "context", s->restart ? "postmaster" : "sighup");
     sql_row_text(r, "source", strcmp(value, s->initial) != 0 ? "configuration file" : "default");
     describe_type(r, p);
