@@ -107,18 +107,22 @@ def values_of(text):
             for row in csv.DictReader(text.splitlines())}
 
 
-def prepare(folder, full):
-    git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid",
-           "-c", "commit.gpgsign=false", f"--git-dir={folder}/origin.git"]
-    run([*git, "init", "--quiet", "--bare"])
-    run([*git, "--work-tree=.", "add", "--all"], cwd=ROOT)
-    run([*git, "--work-tree=.", "commit", "--quiet", "--no-verify", "-m", "snapshot"], cwd=ROOT)
+def provide_rows(folder):
     if ROWS.exists():
         shutil.copy(ROWS, folder / "rows.csv")
     else:
         say(f"{ROWS} is missing: generating rows")
         (folder / "rows.csv").write_text("ts,value,metric,instance\n" + "".join(
             f"2026-01-01 00:{i // 60:02}:{i % 60:02},{i / 8},cpu,h{i % 3}\n" for i in range(3600)))
+
+
+def prepare(folder, full):
+    git = ["git", "-c", "user.name=test", "-c", "user.email=test@example.invalid",
+           "-c", "commit.gpgsign=false", f"--git-dir={folder}/origin.git"]
+    run([*git, "init", "--quiet", "--bare"])
+    run([*git, "--work-tree=.", "add", "--all"], cwd=ROOT)
+    run([*git, "--work-tree=.", "commit", "--quiet", "--no-verify", "-m", "snapshot"], cwd=ROOT)
+    provide_rows(folder)
     (folder / "cache").mkdir()
     for source in [] if full else CACHE.glob("raft_*.tar.gz"):
         shutil.copy(source, folder / "cache")

@@ -101,7 +101,7 @@ def compare(minutes: float, preset: str, counts: dict[tuple[str, str], int]) -> 
 
 
 def install(release: int) -> Command:
-    return Command(3.5, 2, "installations", f"docker/test/test_install.py --full {release}",
+    return Command(3, 2, "installations", f"docker/test/test_install.py --full {release}",
                    "the scan returns all", built="lintian ")
 
 
@@ -198,8 +198,10 @@ PARTS = [
         tests(4, 60, ctest("tsan", "-L threaded")), other_tests(3, 2, "tsan")]),
     Part("release", "the programs that are shipped", build_with_releases("release"), [
         quick_tier(5, "release"), other_tests(2, 2, "release")]),
-    Part("packages", "the .deb and cmake --install, in containers of Debian 12 and 13", [], [
-        install(12), install(13)]),
+    Part("packages", "the .deb, the archive and cmake --install, in clean containers", [], [
+        install(12), install(13),
+        Command(1, 3, "installations", "docker/test/test_release.py", "the scan returns all",
+                built="two runs give")]),
     Part("compose", "the image, built from source, with Docker Compose", build("dev", PROGRAMS), [
         Command(8, 3, "scenes", "docker/test/test_compose.py --full --programs build/dev/bin",
                 "none lost|Prometheus has written|the secure cluster", built="up and healthy")]),
