@@ -20,6 +20,12 @@ static const char head[] =
     "A flag such as `--data-dir` is also the variable `TIDEMARK_DATA_DIR`, and the key `data-dir`\n"
     "of the TOML file named by `--config` or `TIDEMARK_CONFIG`. A flag overrides a variable, and\n"
     "a variable overrides the file.\n"
+    "These two commands start the same node:\n"
+    "\n"
+    "```sh\n"
+    "tidemarkd --data-dir /srv/tidemark\n"
+    "TIDEMARK_DATA_DIR=/srv/tidemark tidemarkd\n"
+    "```\n"
     "\n"
     "| flag | default | meaning |\n"
     "|---|---|---|\n";
