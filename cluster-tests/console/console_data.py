@@ -146,6 +146,8 @@ class Charts(Page):
             self.assertEqual({b["x"] - a["x"] for a, b in zip(line, line[1:])}, {step * 3600000})
             self.assertEqual(max(point["high"] for point in line), 180 if days > 200 else 55)
             shoot(f"history-{days}")
+        self.open("#tables")
+        page.find("#databases td", "12h history: 1825d")
 
     def test_axes_follow_the_calendar_of_the_chosen_zone(self):
         def chart(start, end, step, suffix=""):

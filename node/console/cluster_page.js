@@ -46,7 +46,8 @@ function warningsOf(node) {
   return [...new Set([
     node.message,
     ...node.logs.map(log => log.waiting),
-    node.archive && node.archive.failure && `The archive fails: ${node.archive.failure}`,
+    node.archive && node.archive.failure && !(node.message || '').includes(node.archive.failure)
+      && `The archive fails: ${node.archive.failure}`,
     node.security_warning,
   ])].filter(Boolean);
 }

@@ -12,7 +12,8 @@ const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', '
   ['Retention'], ['Lag', 'number'], [element('span.unseen', 'Actions'), 'number']];
 const SIZES = 'SELECT relname, n_live_tup, pg_total_relation_size(relid) AS bytes FROM pg_stat_user_tables';
 const BUCKETS = `SELECT relname, stored_buckets AS n_live_tup, size_bytes AS bytes, 1000 * extract(epoch FROM lag) AS lag_ms,
-  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total FROM pg_stat_materialized_views`;
+  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total FROM pg_stat_materialized_views
+  ORDER BY bucket_width`;
 const DISK = 'SELECT kind, sum(bytes) AS bytes FROM pg_stat_disk GROUP BY kind ORDER BY 2 DESC, 1';
 const DISK_COLUMNS = [['Used by', 'subject'], ['Size', 'number'], ['Share', 'number']];
 const DISK_USERS = {
@@ -41,6 +42,12 @@ function retentionOf(subject, sizes) {
   return subject.retention || element('span.muted', subject.isView && !sizes ? 'view' : 'for ever');
 }
 
+// A level of history is named after its table and its width, as in air@1h.
+function levelsOf({ name }, tables, sizes) {
+  return [...sizes.values()].filter(({ relname }) => relname.replace(/@\w+$/, '') === name && !tables.has(relname))
+    .map(level => element('div.muted', `${level.relname.slice(name.length + 1)} history: `, retentionOf({}, level)));
+}
+
 function lagOf({ lag_ms: lag, fill_series_done: done, fill_series_total: total }) {
   return total ? `filling, ${count(done)} of ${count(total)} series` : lag && duration(Number(lag));
 }
@@ -54,7 +61,7 @@ function rowsOf(subject, sizes, series) {
     sizes && size(Number(sizes.bytes)),
     series && count(series.series),
     series && series.widest_tag && [series.widest_tag, element('span.muted', ` · ${counted(series.tag_values, 'value')}`)],
-    retentionOf(subject, sizes),
+    [retentionOf(subject, sizes), ...subject.levels],
     sizes && lagOf(sizes),
     button('quiet', subject.isSeries ? 'Chart' : 'Rows', () => openChart(subject)),
   ]), details];
@@ -65,12 +72,14 @@ async function databaseCard({ name, tables }, cardinality, quotas, signal) {
   const sizes = new Map([...await read(SIZES), ...await read(BUCKETS)].map(row => [row.relname, row]));
   const retentions = new Map((await read('SHOW TABLES')).map(row => [row.table_name, row.retention]));
   const series = new Map(cardinality.filter(row => row.database_name === name).map(row => [row.table_name, row]));
+  const names = new Set(tables.map(each => each.name));
   const bytes = [...sizes.values()].reduce((total, row) => total + Number(row.bytes), 0);
   return element('div.card',
     element('div.row.head', element('h2', name), element('span.muted', `${counted(tables.length, 'table')} · ${size(bytes)}`),
       quotaNote(quotas.find(row => row.database_name === name))),
     table('Tables', COLUMNS, tables.flatMap(each =>
-      rowsOf({ ...each, retention: retentions.get(each.name) }, sizes.get(each.name), series.get(each.name)))),
+      rowsOf({ ...each, retention: retentions.get(each.name), levels: levelsOf(each, names, sizes) },
+        sizes.get(each.name), series.get(each.name)))),
     metricCardinality({ name, tables }));
 }
 
