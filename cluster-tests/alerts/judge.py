@@ -366,6 +366,9 @@ def main(arguments: Sequence[str]) -> int:
         faulty = {name: found for name, found in game.findings.items() if found}
         for name, found in faulty.items():
             print("".join(f"{name}: {finding}\n" for finding in found), end="")
+        for script, count in zip(game.scripts, counts):
+            if count < RUNS_MIN and script.name not in faulty:
+                print(f"{script.name}: no verdict, because only {count} runs could be compared")
         episodes = sum(map(len, game.inboxes["theirs each"].episodes.values()))
         print(f"compared {sum(counts)} runs and {episodes} alerts; replay: cluster-tests/run "
               f"{sys.argv[0]} {options.programs} --first {first} --scripts {len(seeds)}",
