@@ -36,7 +36,9 @@ TEST(member_relief, the_status_has_the_size_of_a_snapshot_until_the_node_makes_p
     fake_disk_set_capacity(s.disk, fake_disk_used(s.disk));
     solo_run(&s, 1100);
     member_relief_refused(s.member, 1000, 123456);
-    EXPECT_CONTAINS(member_status(s.member).message, "for a snapshot, /data needs 123456 bytes");
+    EXPECT_CONTAINS(member_status(s.member).message,
+                    "writes are refused; /data needs 123456 bytes");
+    EXPECT_CONTAINS(member_status(s.member).message, "without space for a snapshot");
     EXPECT_OK(solo_set(&s, "wal_keep_segments", "0"));
     solo_run(&s, 1100);
     EXPECT_UINT(member_relief_size_needed(s.member), 0);
