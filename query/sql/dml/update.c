@@ -143,6 +143,17 @@ static bool moves_rows(const struct sql_targets *assigned)
     return moves;
 }
 
+/* The new tags then belong to another series, and the old one keeps its own. */
+static bool assigns_primary_tag(const struct sql_targets *assigned)
+{
+    bool assigns = false;
+    for (size_t i = 0; i < assigned->count; i++) {
+        const struct table_field field = table_field(assigned->table, assigned->indexes[i]);
+        assigns |= field.is_key && field.is_tag;
+    }
+    return assigns;
+}
+
 static void bind_rowless(const struct sql_changed_table *t, struct sql_node *where,
                          const struct sql_assignments *tags, struct update_plan *plan)
 {
@@ -234,7 +245,7 @@ static void bind_update(struct sql_binding *b)
     }
     plan->assigned = all;
     bind_reach(&t, u->where, plan);
-    if (plan->frozen != NULL && tags.names.count > 0 && !moves_rows(&all)) {
+    if (plan->frozen != NULL && tags.names.count > 0 && !assigns_primary_tag(&all)) {
         bind_rowless(&t, u->where, &tags, plan);
     }
     plan->returning = sql_bind_returning(b, u->returning, t.table, u->from->alias,
@@ -347,6 +358,10 @@ static void run_update(struct sql_execution *x)
     sql_return_rows(x, plan->returning);
     if (plan->rowless != NULL && sql_has_frozen_buckets(x, plan->targets.table)) {
         update_tags(x, plan->rowless);
+        if (x->context->error.hint[0] == '\0') {
+            sql_hint(x->context, "It failed for a series that has no rows, but whose tags history "
+                                 "or a materialized view still shows. WHERE can leave it out.");
+        }
     }
     bool joins_series = plan->joined != NULL;
     if (joins_series || plan->query != NULL) {

@@ -174,3 +174,29 @@ TEST(frozen_selection, ended_series_with_only_history_get_a_tag_without_waking)
     EXPECT_UINT(tsdb_series_woken(store->db), 1); /* the first few go by their keys */
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, an_update_of_a_tag_leaves_a_series_whose_history_is_deleted)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    PREPARE(c, "UPDATE r SET g = '1' WHERE k = 'a'");
+    EXPECT_RUN(c, "UPDATE r SET g = (g::int + 1)::text", "ERROR 22P02");
+    EXPECT_CONTAINS(c->hint, "a series that has no rows");
+    PREPARE(c, "BEGIN; DELETE FROM r WHERE k = 'b'");
+    EXPECT_RUN(c, "UPDATE r SET g = (g::int + 1)::text", "UPDATE 124");
+    PREPARE(c, "COMMIT");
+    EXPECT_RUN(c, "UPDATE r SET g = (g::int + 1)::text", "UPDATE 124");
+    PREPARE(c, "TRUNCATE r");
+    EXPECT_RUN(c, "UPDATE r SET g = (g::int / 0)::text", "UPDATE 0");
+    session_fixture_close(&f);
+}
+
+TEST(frozen_selection, an_update_that_also_moves_times_reaches_a_series_that_has_only_history)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_RUN(c, "UPDATE r SET g = k || '1', ts = ts + interval '1 s'",
+               "WARNING 01000\nUPDATE 124");
+    EXPECT_RUN(c, SUMS("g"), "a1|736\nb1|1000");
+    session_fixture_close(&f);
+}

@@ -328,12 +328,22 @@ bool sql_has_frozen_buckets(struct sql_execution *x, const struct table *t)
     return false;
 }
 
-static bool has_twin(const struct tsdb_view *v, const struct table *t, const struct series *s)
+/* A twin outlives its deleted buckets, so they must be read. Unreadable ones count. */
+static bool has_frozen_bucket(const struct tsdb_view *v, const struct table *t,
+                              const struct series *s)
 {
     const struct table *view = NULL;
     struct twin_room room;
     for (size_t place = 0; (view = sql_next_view_of(sql_view_catalog(v), t, &place)) != NULL;) {
-        if (rollup_twin_find(view->store, s->id, &room) != NULL) {
+        const struct series *twin = rollup_twin_find(view->store, s->id, &room);
+        int64_t end = rollup_frozen_in(v, view);
+        if (twin == NULL || end <= view->time_floor) {
+            continue;
+        }
+        const struct scan_request frozen = {
+            .table = view->store, .from = view->time_floor, .until = end - 1};
+        struct series_span span = {0};
+        if (!read_oldest(v, &frozen, twin, &span) || span.row_count > 0) {
             return true;
         }
     }
@@ -352,8 +362,8 @@ struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_a
     struct made_rows rows = {0};
     for (size_t i = 0; i < count; i++) {
         struct series_span span = {0};
-        if (has_twin(x->view, t, series[i]) &&
-            (!read_oldest(x->view, &all, series[i], &span) || span.row_count == 0)) {
+        if ((!read_oldest(x->view, &all, series[i], &span) || span.row_count == 0) &&
+            has_frozen_bucket(x->view, t, series[i])) {
             rows.series[rows.count++] = series[i];
         }
     }
