@@ -12,6 +12,7 @@
 #include "proto/transaction.h"
 #include "proto/wire.h"
 #include "tsdb/changes/change_capture.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/state/sections.h"
 
 /* The piece size determines how the change log is split into rows, so it must be equal on all
@@ -252,6 +253,27 @@ static uint64_t retained_size_max(const struct tsdb *db)
 {
     return (uint64_t)settings_value(db->versions.current->settings,
                                     SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE);
+}
+
+bool change_log_needs_first_place(const struct command *command)
+{
+    struct effect_reader r = effect_reader_of(command, NULL);
+    for (struct logged_effect x; effect_reader_next(&r, &x);) {
+        switch (x.kind) {
+        case EFFECT_DELETE_RANGE:
+            return true;
+        case EFFECT_INSERT:
+        case EFFECT_UPDATE:
+        case EFFECT_REMOVE:
+        case EFFECT_RETAG:
+        case EFFECT_BUCKETS:
+        case EFFECT_REFRESH:
+        case EFFECT_RECALL:
+        case EFFECT_NONE:
+            break;
+        }
+    }
+    return false;
 }
 
 void change_log_begin(struct tsdb *db, const struct command *command, uint64_t index)

@@ -46,6 +46,10 @@ void change_log_decode(struct tsdb *db, struct cursor *in);
 
 /* --- recording. change_capture.h makes the records. --- */
 
+/* Whether the command must come first in its entry. A tombstone hides no row of its own entry, but
+ * the change stream shows an entry's commands in order. An earlier write would wrongly appear
+ * deleted there. Any thread. */
+bool change_log_needs_first_place(const struct command *command);
 /* Call these before and after each command. change_log_end() records the command's changes to the
  * catalog. */
 void change_log_begin(struct tsdb *db, const struct command *command, uint64_t index);

@@ -14,6 +14,7 @@
 #include "proto/packed.h"
 #include "proto/transaction.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/tsdb_parsed.h"
 
 /* The limit on the bytes of commands in one entry. It leaves space for a command's header and for
@@ -291,22 +292,6 @@ static bool is_stamped(const struct command *command)
     return command->kind == COMMAND_TRANSACTION && transaction_find_stamp(command->body, &stamp);
 }
 
-/* Whether the command deletes a range, and so must come first in its entry. A tombstone hides no
- * row of its own entry, but the change stream shows an entry's commands in order. An earlier write
- * would wrongly appear deleted there. */
-static bool deletes_ranges(const struct command *command)
-{
-    struct cursor c = cursor_of(command->body);
-    struct step step;
-    while (command->kind == COMMAND_TRANSACTION && c.size > 0 &&
-           transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        if (step.kind == STEP_DELETE) {
-            return true;
-        }
-    }
-    return command->kind == COMMAND_DELETE;
-}
-
 /* Adds a command to the batch. Takes ownership of 'parsed', which may be NULL. */
 static void add_to_batch(struct member *m, const struct command *command, struct tsdb_load load,
                          struct parsed_write *parsed, struct member_request *r)
@@ -321,7 +306,7 @@ static void add_to_batch(struct member *m, const struct command *command, struct
                  is_large(m, command) || is_stamped(command);
     bool full = m->proposer.batch_count == MEMBER_BATCH_COMMANDS_MAX ||
                 m->proposer.batch.size + command->body.size > COMMANDS_SIZE_MAX;
-    if (m->proposer.batch_count > 0 && (alone || full || deletes_ranges(command))) {
+    if (m->proposer.batch_count > 0 && (alone || full || change_log_needs_first_place(command))) {
         member_propose_batch(m);
     }
     command_put(&m->proposer.batch, command);
