@@ -148,6 +148,7 @@ class Alerts(unittest.TestCase):
             content[len(content) // 2] ^= 1
             part.write_bytes(content)
         c.start(2)
+        c.run("settings", "set", "ts.scrub.period", "10s")  # nothing else may read the flipped bits
         c.wait("a repair", lambda: c.healthy() and c.nodes()["n3"]["damage"]["parts_found"] > 0)
         p.name_targets("n1", "n2", "moved")
 
