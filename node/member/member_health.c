@@ -9,6 +9,7 @@
 
 enum {
     SLOW_FACTOR = 4,
+    BURST_SYNCS_MAX = 16, /* that one write may wait for, with a new segment and a checkpoint */
     /* Reports are up to an interval old, so a stall that all nodes share first looks local. */
     SLOW_INTERVALS = 3,
     SLOW_MS_MIN = 50,
@@ -163,7 +164,21 @@ static bool is_slow_interval(const struct member *m, enum slow_cause cause)
 
 static unsigned count_on(unsigned count, bool goes_on)
 {
-    return !goes_on ? 0 : count < SLOW_INTERVALS ? count + 1 : count;
+    return !goes_on ? 0 : count < UINT16_MAX ? count + 1 : count;
+}
+
+/* If all disks are slow, one burst of syncs makes one wait that spans several intervals. So a delay
+ * that a burst could explain must persist for twice its length. */
+static uint64_t intervals_needed(const struct member *m, enum slow_cause cause)
+{
+    if (member_health_is_weakened(m, HEALTH_WEAKEN_PATIENCE)) {
+        return 1;
+    }
+    uint64_t ms = delay_of(m, cause);
+    bool may_be_burst =
+        cause == SLOW_DISK &&
+        !member_health_majority_is_within(m, ms / BURST_SYNCS_MAX, ms + MEMBER_PROGRESS_MS, false);
+    return may_be_burst ? larger(2 * ms / MEMBER_PROGRESS_MS, SLOW_INTERVALS) : SLOW_INTERVALS;
 }
 
 static void judge(struct member *m, enum slow_cause cause)
@@ -179,7 +194,7 @@ static void judge(struct member *m, enum slow_cause cause)
         return;
     }
     bool is_slow = is_slow_interval(m, cause);
-    unsigned needed = member_health_is_weakened(m, HEALTH_WEAKEN_PATIENCE) ? 1 : SLOW_INTERVALS;
+    uint64_t needed = intervals_needed(m, cause);
     s->slow_count = count_on(s->slow_count, is_slow);
     s->lagging_count =
         count_on(s->lagging_count, is_slow && delay_of(m, cause) >= lagging_floor_ms(m));

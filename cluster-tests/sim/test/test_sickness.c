@@ -2,9 +2,12 @@
 /* Rules H2 to H6. Each episode passes with its rule, and fails in the stated way without it. */
 #include <inttypes.h>
 
+#include "node/member/commit/member_propose.h"
 #include "node/member/member_health.h"
 #include "node/member/membership/member_leadership.h"
 #include "node/test/weaken_skip.h"
+#include "proto/wire.h"
+#include "sim/probe.h"
 #include "sim/sickness.h"
 #include "sim/test/scene_case.h"
 #include "testkit/test.h"
@@ -101,6 +104,40 @@ TEST(sickness, h5_a_lagging_follower_keeps_no_lock)
         0, HEALTH_WEAKEN_LAGGING,
         (struct episode){.kind = SICK_SLOW_SYNCS, .victim = SICK_FOLLOWER, .ms = 1500},
         "an update at");
+}
+
+static void stop_checkpoints(struct node *first)
+{
+    struct buf body = {0};
+    wire_put_str(&body, 1, "ts.wal.checkpoint_interval");
+    wire_put_str(&body, 2, "1h");
+    member_propose_own(first->member, COMMAND_SET_SETTING, buf_bytes(&body));
+    buf_deinit(&body);
+    world_run_for(first->world, 4 * WORLD_SECOND);
+}
+
+TEST(sickness, h3_one_long_wait_among_equally_slow_disks_keeps_the_leader)
+{
+    struct world *w = open_scene(&(struct world_options){.seed = 1});
+    struct node *others[2];
+    struct node *first = wait_for_leader(w, others);
+    stop_clients(w);
+    stop_checkpoints(first);
+    for (size_t i = 0; i < w->node_count; i++) {
+        w->nodes[i].sync_us = 150 * WORLD_MS;
+        w->nodes[i].sync_until_us = UINT64_MAX;
+    }
+    struct probe writer = {.node = first, .kind = PROBE_WRITE};
+    for (unsigned ms = 1; ms < 24000; ms++) {
+        if (ms % 4100 == 0) { /* each wait begins at another point of the nodes' interval */
+            first->lane_free_us[LANE_LOG] = w->now_us + (1700 * WORLD_MS);
+        }
+        (void)probe_run(&writer);
+        world_run_for(w, WORLD_MS);
+    }
+    probe_stop(&writer);
+    EXPECT_UINT(member_sickness(first->member).handover_count, 0);
+    world_destroy(w);
 }
 
 static bool chooses_stalled_successor(unsigned weaken)
