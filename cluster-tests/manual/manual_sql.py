@@ -81,9 +81,15 @@ class Reference(unittest.TestCase):
         self.assertNotIn("warning", done.stderr.lower(), example)
         return "".join(line.rstrip() + "\n" for line in done.stdout.splitlines())
 
+    def log_in_as_first_user(self, node):
+        file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "password"
+        file.write_text("a long passphrase")
+        self.output_of(node, f"CREATE USER admin PASSWORD '{file.read_text()}'")
+        node.client_flags += ["--user=admin", f"--password-file={file}"]
+
     def test_the_results_are_those_of_a_node(self):
         data = examples_of((self.FOLDER / "sql-queries.md").read_text())[0]
-        paths = [p for p in sorted(self.FOLDER.glob("*.md")) if "```result" in p.read_text()]
+        paths = [p for p in sorted(self.FOLDER.glob("*.md")) if "```sql" in p.read_text()]
         self.assertTrue(paths)
         for path in paths:
             page = path.read_text()
@@ -91,6 +97,8 @@ class Reference(unittest.TestCase):
             with self.subTest(path.name), SqlCluster(PROGRAMS) as node:
                 self.assertEqual(sum(bool(r) for _, r in examples), page.count("```result"))
                 self.output_of(node, data)
+                if path.name == "sql-users.md":
+                    self.log_in_as_first_user(node)
                 for example, result in examples:
                     output = self.output_of(node, example)
                     if result:
