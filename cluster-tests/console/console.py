@@ -541,7 +541,10 @@ class Secured(Journey, Console):
             f"return {CHART.replace('#chart', '#rate-chart')}.data.datasets[0].data"
             ".some(point => point.y > 0)"))
 
-    def test_the_write_rate_includes_the_rows_of_a_leader_that_answered_late(self):
+    def start_counters(self):
+        return {(node["name"], node.get("start_counter")) for node in self.nodes.status()["nodes"]}
+
+    def test_the_write_rate_includes_the_rows_of_a_late_leader_across_a_checkpoint(self):
         go_to("Cluster")
         page.find("#health", "Healthy")
         page.script("""window.realFetch = fetch;
@@ -549,7 +552,10 @@ class Secured(Journey, Console):
                 (await (await realFetch(...request)).text())
                     .replace(/"role": *"leader"/, '"role":"unreachable"'));""")
         page.find("#health", "No leader")
+        counters = self.start_counters()
         self.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO[:500]), self.node)
+        self.sql("CHECKPOINT")
+        self.nodes.wait("raised start counters", lambda: not counters & self.start_counters())
         page.script("window.fetch = realFetch")
         self.await_write_rate()
 

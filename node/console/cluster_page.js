@@ -128,11 +128,12 @@ function repairTable(nodes) {
 }
 
 // A node counts the rows that it has acknowledged, and starts again from 0 after a restart.
+// Its start_counter shows no restart, because each checkpoint raises that too.
 function drawRate(nodes) {
   const now = Date.now();
   const parts = nodes.flatMap(node => {
     const old = counters.get(node.self.id);
-    const continues = old && old.start_counter === node.start_counter && node.uptime_ms > old.uptime_ms;
+    const continues = old && node.uptime_ms > old.uptime_ms && node.rows_written >= old.rows_written;
     return continues ? [(node.rows_written - old.rows_written) * SECOND / (node.uptime_ms - old.uptime_ms)] : [];
   });
   nodes.forEach(node => counters.set(node.self.id, node));
