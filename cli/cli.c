@@ -70,7 +70,8 @@ static const struct flag_definition global_flags[] = {
     {.name = "strict-profiles",
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_STRICT_PROFILES",
-     .help = "for buckets, rank a profile's role, keys and endpoints as AWS's tools do"},
+     .help = "if an AWS profile has several sources of credentials or several endpoints, choose "
+             "among them as AWS's tools do"},
     {.name = "quiet",
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_QUIET",

@@ -214,11 +214,14 @@ void alerting_put_metrics(const struct alerting *a, struct buf *out)
     put_metric(out, "tidemark_rule_store_failing",
                "1: the leader cannot load rules or commit alerts.", rule_sync_is_failing(a->sync));
     put_metric(out, "tidemark_alerts_active", "Pending and firing alerts of rules.", active);
-    put_metric(out, "tidemark_notifications_total", "Requests that receivers have accepted.", sent);
+    put_metric(out, "tidemark_notifications_total",
+               "Requests that receivers of alerts have accepted.", sent);
     put_metric(out, "tidemark_notifications_dropped_total",
-               "Resolved alerts that were given up undelivered.", count_dropped(a));
+               "Resolved alerts that were dropped before they could be delivered.",
+               count_dropped(a));
     put_metric(out, "tidemark_receivers_failing", "URLs of receivers whose last request failed.",
                failing_urls);
-    put_metric(out, "tidemark_receivers_differ", "1: another voter has other receivers.",
+    put_metric(out, "tidemark_receivers_differ",
+               "1: another voter is configured with different receivers of alerts.",
                receiver_survey_differs(a->survey));
 }

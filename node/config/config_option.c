@@ -72,12 +72,14 @@ static const struct config_option options[] = {
      .help = "the memory budget, which sizes the node's limits and caches", .exact_variable = true},
     {"memory-percent", OPTION_NUMBER, FIELD(memory_percent), .min = 1, .max = 100,
      .fallback = "100", .exact_variable = true,
-     .help = "the most that the default of --memory takes of the machine's memory"},
+     .help =
+         "without --memory, the memory budget is at most this percentage of the machine's memory"},
     {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
-     .help = "the initial WAL level of a standalone node (byrl commits through the Raft log); the "
-             "setting ts.wal.wal_level changes it later"},
+     .help = "the initial WAL level of a standalone node, which decides how durable an "
+             "acknowledged write is (byrl commits through the Raft log); the setting "
+             "ts.wal.wal_level changes it later"},
     {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
-     .help = "the name of this node; without this option, a member keeps its current name",
+     .help = "the name of this node; without this option, a member retains its current name",
      .heading = "Cluster"},
     {"peers", OPTION_PEERS, FIELD(peers), .fallback_help = "none: a standalone node",
      .help = "the peer addresses of all nodes of the cluster, including this one; give every node "
@@ -85,7 +87,8 @@ static const struct config_option options[] = {
     {"listen-peer", OPTION_ADDRESS, FIELD(listen_peer), .fallback = "127.0.0.1:7071",
      .help = "the address for connections from other nodes"},
     {"advertise-peer", OPTION_ADDRESS, FIELD(advertise_peer), .fallback_help = "listen-peer",
-     .help = "the address at which other nodes reach listen-peer, spelled as in their peers"},
+     .help =
+         "the address at which other nodes reach listen-peer, spelled as in their option --peers"},
     {"advertise-client", OPTION_ADDRESS, FIELD(advertise_client), .fallback_help = "listen-client",
      .help = "the address at which clients reach listen-client"},
     {"certs-dir", OPTION_TEXT, FIELD(certs_dir), .fallback_help = "none: no TLS",
@@ -111,8 +114,8 @@ static const struct config_option options[] = {
      .help = "with certs-dir, whether clients and peers must use TLS; optional is for the time "
              "in which a running cluster moves to TLS"},
     {"http-hosts", OPTION_HOSTS, FIELD(http_hosts), .fallback_help = "none",
-     .help = "the host names under which browsers may reach a node without users, besides IP "
-             "addresses, localhost and the advertised hosts",
+     .help = "the host names under which browsers may reach the node while the cluster has no "
+             "users, besides IP addresses, localhost and the advertised hosts",
      .exact_variable = true},
     {"console", OPTION_CHOICE, FIELD(console), .choices = switch_states, .fallback = "on",
      .help = "whether listen-http serves the web console and queries in SQL, InfluxQL and PromQL",
@@ -127,23 +130,28 @@ static const struct config_option options[] = {
     {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",
      .help = "the format of the log on standard error"},
     {"alertmanager", OPTION_RECEIVERS, FIELD(alertmanagers), .fallback_help = "none",
-     .help = "receivers of alerts that are Alertmanagers; the flag and a name may repeat",
+     .help = "an Alertmanager that receives alerts, as NAME=URL; repeat the flag for more "
+             "receivers, or to give one name several URLs",
      .exact_variable = true},
     {"webhook", OPTION_RECEIVERS, FIELD(webhooks), .fallback_help = "none",
-     .help = "receivers of alerts that take JSON; the flag and a name may repeat",
+     .help = "a webhook that receives alerts as JSON, as NAME=URL; repeat the flag for more "
+             "receivers, or to give one name several URLs",
      .exact_variable = true},
     {"notify-health", OPTION_RECEIVERS, FIELD(receivers.health), .fallback_help = "none",
-     .value_help = "NAME,...", .help = "the receivers of alerts about the cluster's health",
+     .value_help = "NAME,...",
+     .help = "the names of the receivers that get alerts about the cluster's health",
      .exact_variable = true},
     {"notify-ca-file", OPTION_TEXT, FIELD(receivers.ca_file), .fallback_help = "the system's",
      .value_help = "FILE", .help = "the CA certificates that verify receivers",
      .exact_variable = true},
     {"notify-token-file", OPTION_RECEIVERS, FIELD(receivers.files[RECEIVER_TOKEN]),
      .fallback_help = "none", .value_help = "NAME=FILE,...",
-     .help = "the bearer token that a receiver gets", .exact_variable = true},
+     .help = "the bearer token that the node sends to a receiver, as NAME=FILE",
+     .exact_variable = true},
     {"notify-cert-file", OPTION_RECEIVERS, FIELD(receivers.files[RECEIVER_CERT]),
      .fallback_help = "none", .value_help = "NAME=FILE,...",
-     .help = "the client certificate that a receiver gets", .exact_variable = true},
+     .help = "the client certificate that the node presents to a receiver, as NAME=FILE",
+     .exact_variable = true},
     {"notify-key-file", OPTION_RECEIVERS, FIELD(receivers.files[RECEIVER_KEY]),
      .fallback_help = "none", .value_help = "NAME=FILE,...", .help = "the key of that certificate",
      .exact_variable = true},
@@ -157,19 +165,19 @@ static const struct config_option options[] = {
      .help = "the only directory in which the SQL statements EXPORT and IMPORT write and read "
              "files, or off"},
     {"archive-dir", OPTION_TEXT, FIELD(archive_dir), .fallback_help = "none", .value_help = "DIR",
-     .help = "where this node stores archive files while it leads and archive_mode is on: a "
-             "directory, or s3://bucket/prefix"},
+     .help = "where this node stores archive files while it is the leader and archive_mode is on: "
+             "a directory, or s3://bucket/prefix"},
     {"allow-archive-command", OPTION_SWITCH, FIELD(allow_archive_command), .fallback = "false",
      .help = "run the setting archive_command in a shell; whoever can change settings can then "
              "run any command as the node's user"},
     {"object-store", OPTION_TEXT, FIELD(object_store), .fallback_help = "none", .value_help = "URL",
-     .help =
-         "where parts older than ts.tier.cold_after are kept, as s3://bucket/prefix; give every "
-         "node the same URL",
+     .help = "where data files older than the setting ts.tier.cold_after are stored, as "
+             "s3://bucket/prefix; give every node the same URL",
      .heading = "Buckets"},
     {"object-cache-size", OPTION_SIZE, FIELD(object_cache_size),
      .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "4GiB",
-     .help = "the disk space for data that was read from object-store; 0 keeps none on disk"},
+     .help =
+         "the disk space for data that was read from object-store; 0 turns this disk cache off"},
     {"allow-buckets", OPTION_TEXT, FIELD(allow_buckets), .fallback_help = "none",
      .value_help = "URL,...",
      .help = "the only places in which EXPORT, IMPORT and RESTORE may use a bucket, each as "
@@ -181,7 +189,8 @@ static const struct config_option options[] = {
     {"instance-role", OPTION_SWITCH, FIELD(instance_role), .fallback = "false",
      .help = "for buckets, use the role of this EC2 instance if there are no other credentials"},
     {"strict-profiles", OPTION_SWITCH, FIELD(strict_profiles), .fallback = "false",
-     .help = "for buckets, rank a profile's role, keys and endpoints as AWS's tools do"},
+     .help = "if an AWS profile has several sources of credentials or several endpoints, choose "
+             "among them as AWS's tools do"},
     {"listen-thanos", OPTION_LISTEN, FIELD(listen_thanos), .fallback = "off",
      .help = "the address for Thanos Query, or off", .exact_variable = true, .heading = "Thanos"},
     {"thanos-database", OPTION_TEXT, FIELD(thanos_database), .fallback_help = "none",
@@ -197,7 +206,7 @@ static const struct config_option options[] = {
      .help = "the maximum size of a client's request", .heading = "Limits and recovery"},
     {"spill-size-max", OPTION_SIZE, FIELD(spill_size_max),
      .max = (uint64_t)LIMIT_MIB * LIMIT_MIB * 64, .fallback = "32GiB",
-     .help = "the disk space for sorts, groups and joins that exceed their memory, in all; 0 turns "
+     .help = "the total disk space for sorts, groups and joins that exceed their memory; 0 turns "
              "spilling off"},
     {"drain-limit", OPTION_DURATION, FIELD(drain_limit_ms), .max = HOUR_MS, .fallback = "30s",
      .help = "how long a shutdown waits for open requests"},
@@ -210,8 +219,8 @@ static const struct config_option options[] = {
      .help = "how to recover a corrupt local WAL, for this start only"},
     {"recovery-grace", OPTION_DURATION, FIELD(recovery_grace_ms), .max = 24 * (uint64_t)HOUR_MS,
      .forever = true, .fallback = "10s",
-     .help = "after a power failure, how long the node waits for all other voters before it votes "
-             "without them; or forever"},
+     .help = "after a power failure, how long the node refuses to vote while another voter has not "
+             "reported how far its log reaches; or forever"},
     {"disk-timeout", OPTION_DURATION, FIELD(disk_timeout_ms), .min = 2000,
      .max = 24 * (uint64_t)HOUR_MS, .forever = true, .fallback = "5m",
      .help = "how long the node waits for a disk that makes no progress before it exits; or "

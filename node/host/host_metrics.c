@@ -60,9 +60,10 @@ void host_metrics_put(void *host, struct buf *out)
     put_lanes(h->lanes, out);
     put_gauge(out, "tidemark_memory_budget_bytes", "The node's memory budget; 0 if it is unknown.",
               budget);
-    put_gauge(out, "tidemark_memory_available_bytes",
-              "The memory that statements, scans and requests can still borrow.",
-              budget > 0 ? memory_pool_left(SIZE_MAX) : 0);
+    put_gauge(
+        out, "tidemark_memory_available_bytes",
+        "The memory that statements, scans and requests can still take from the node's budget.",
+        budget > 0 ? memory_pool_left(SIZE_MAX) : 0);
     put_gauge(out, "tidemark_rows_memory_limit_bytes",
               "The memory of new rows at which writes wait for a checkpoint.",
               member_memory_limit(h->member));

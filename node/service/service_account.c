@@ -155,9 +155,9 @@ void service_account_metrics(const struct service *s, struct actor reader, struc
             continue;
         }
         if (shown++ == 0) {
-            metrics_text_family(
-                out, name, METRICS_COUNTER,
-                "The write account of the tables on which the reader has a privilege.");
+            metrics_text_family(out, name, METRICS_COUNTER,
+                                "tidemark_write_account_total for each table on which the user who "
+                                "reads the metrics has a privilege.");
         }
         put_sample(out, name, &entries[i]);
     }

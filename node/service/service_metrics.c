@@ -83,8 +83,8 @@ static const struct metric node_metrics[] = {
      "Read replicas to which this node has no connection.", OF(read_replicas_unreachable), false},
     {"tidemark_draining", METRICS_GAUGE, "1: the node was told to stop.", OF(draining), false},
     {"tidemark_stalled", METRICS_GAUGE,
-     "1: this follower stores nothing although its leader has committed more, or waits for the "
-     "object store.",
+     "1: this follower stores no new log entries although its leader has committed more, or this "
+     "node waits for the object store.",
      OF(stalled), false},
     {"tidemark_lagging", METRICS_GAUGE,
      "1: this node is so much slower than its peers that it sends its clients away.", OF(lagging),
@@ -96,29 +96,31 @@ static const struct metric node_metrics[] = {
      "cut off from a voter.",
      OF(handovers), false},
     {"tidemark_contradiction", METRICS_GAUGE,
-     "1: the cluster contradicted this node's history, and nobody has acknowledged it.",
+     "1: the cluster's log differed from entries that this node had committed. 'tidemark node "
+     "acknowledge' resets it.",
      OF(contradiction), false},
     {"tidemark_clock_held_seconds", METRICS_GAUGE,
-     "How far the clock has jumped ahead of the time that expiry follows; 0: it is trusted.",
+     "After a clock jump that the cluster does not trust, how far the clock is ahead of the time "
+     "by which rows expire; otherwise 0.",
      OF(clock_held_us), true},
     {"tidemark_clock_behind_log_seconds", METRICS_GAUGE,
-     "How far the last commit time is ahead of the clock; 0 up to two minutes.",
+     "How far the last commit time is ahead of the clock; 0 unless that exceeds two minutes.",
      OF(clock_behind_us), true},
     {"tidemark_clock_skew_seconds", METRICS_GAUGE,
-     "How far this node's clock is from the voters' median; 0 up to a minute.", OF(clock_skew_us),
-     true},
+     "How far this node's clock is from the voters' median; 0 unless that exceeds a minute.",
+     OF(clock_skew_us), true},
     {"tidemark_disk_full", METRICS_GAUGE,
      "1: writes are refused, or a checkpoint waits for disk space.", OF(disk_full), false},
     {"tidemark_disk_free_bytes", METRICS_GAUGE,
      "Free space on the file system of the data directory.", OF(disk_free), false},
     {"tidemark_raft_term", METRICS_GAUGE, "Current term.", OF(term), false},
-    {"tidemark_commit_index", METRICS_GAUGE, "Last change known as committed.", OF(commit_index),
-     false},
-    {"tidemark_applied_index", METRICS_GAUGE, "Last change applied here.", OF(applied_index),
-     false},
-    {"tidemark_last_index", METRICS_GAUGE, "Last change in the log.", OF(last_index), false},
-    {"tidemark_checkpoint_index", METRICS_GAUGE, "Last change in the newest checkpoint.",
-     OF(checkpoint_index), false},
+    {"tidemark_commit_index", METRICS_GAUGE, "Index of the last log entry known to be committed.",
+     OF(commit_index), false},
+    {"tidemark_applied_index", METRICS_GAUGE,
+     "Index of the last log entry that this node has applied.", OF(applied_index), false},
+    {"tidemark_last_index", METRICS_GAUGE, "Index of the last log entry.", OF(last_index), false},
+    {"tidemark_checkpoint_index", METRICS_GAUGE,
+     "Index of the last log entry in the newest checkpoint.", OF(checkpoint_index), false},
     {"tidemark_checkpoint_timestamp_seconds", METRICS_GAUGE,
      "When the newest checkpoint became durable, since 1970.", OF(checkpoint_time_us), true},
     {"tidemark_checkpoint_duration_seconds", METRICS_GAUGE, "How long the newest checkpoint took.",
@@ -129,7 +131,8 @@ static const struct metric node_metrics[] = {
      OF(wal_level), false},
     {"tidemark_cluster_version", METRICS_GAUGE, "The cluster version that this node has applied.",
      OF(cluster_version), false},
-    {"tidemark_starts_total", METRICS_COUNTER, "Starts of this data directory.", OF(starts), false},
+    {"tidemark_starts_total", METRICS_COUNTER, "Starts of a node on this data directory.",
+     OF(starts), false},
     {"tidemark_writes_total", METRICS_COUNTER, "Write requests acknowledged.", OF(writes), false},
     {"tidemark_rows_written_total", METRICS_COUNTER, "Rows in acknowledged write requests.",
      OF(rows), false},
@@ -163,8 +166,8 @@ static const struct metric node_metrics[] = {
     {"tidemark_memory_in_use_bytes", METRICS_GAUGE, "Memory allocated by the node's own code.",
      OF(memory), false},
     {"tidemark_memory_lent_bytes", METRICS_GAUGE,
-     "Further memory that the column cache uses while nothing else needs it.", OF(memory_lent),
-     false},
+     "Idle memory that the cache of decoded columns has borrowed until something else needs it.",
+     OF(memory_lent), false},
 };
 
 #undef OF
@@ -313,7 +316,8 @@ static const struct metric log_metrics[] = {
     {"tidemark_log_holes_dropped_total", METRICS_COUNTER,
      "Corrupt entries dropped because they were never committed.", OF(dropped), false},
     {"tidemark_log_torn_records", METRICS_GAUGE,
-     "Torn records, never acknowledged, that the last start discarded.", OF(torn), false},
+     "Partly written records that the last start discarded. They were never acknowledged.",
+     OF(torn), false},
 };
 
 #undef OF
@@ -398,7 +402,7 @@ static const struct metric outer_metrics[] = {
     {"tidemark_grpc_calls_open", METRICS_GAUGE, "Calls in progress.", OF(grpc_open), false},
     {"tidemark_grpc_calls_total", METRICS_COUNTER, "Calls begun.", OF(grpc_started), false},
     {"tidemark_grpc_calls_refused_total", METRICS_COUNTER,
-     "Calls refused for their size, form or number.", OF(grpc_refused), false},
+     "Calls refused as too large, malformed or too many.", OF(grpc_refused), false},
     {"tidemark_grpc_calls_cancelled_total", METRICS_COUNTER,
      "Calls that were cancelled or timed out.", OF(grpc_cancelled), false},
     {"tidemark_http_connections", METRICS_GAUGE, "Connections of clients.", OF(http_connections),
@@ -406,7 +410,7 @@ static const struct metric outer_metrics[] = {
     {"tidemark_http_requests_open", METRICS_GAUGE, "Requests in progress.", OF(http_open), false},
     {"tidemark_http_requests_total", METRICS_COUNTER, "Requests begun.", OF(http_taken), false},
     {"tidemark_http_requests_refused_total", METRICS_COUNTER,
-     "Requests refused for their size, form or path.", OF(http_refused), false},
+     "Requests refused as too large or malformed, or for their path.", OF(http_refused), false},
     {"tidemark_http_requests_lost_total", METRICS_COUNTER,
      "Requests whose client disconnected before the response.", OF(http_lost), false},
     {"tidemark_login_failures_total", METRICS_COUNTER,
@@ -460,7 +464,8 @@ static void put_certificates(struct buf *out, const struct service *s)
     } families[] = {
         {"tidemark_certificate_expiry_timestamp_seconds",
          "When a loaded certificate expires, since 1970."},
-        {"tidemark_certificate_expiring", "1: a loaded certificate is overdue for renewal."},
+        {"tidemark_certificate_expiring", "1: a loaded certificate has expired, or expires within "
+                                          "14 to 30 days, depending on its lifetime."},
     };
     if (s->tls == NULL) {
         return;
@@ -519,7 +524,9 @@ static const struct metric sql_metrics[] = {
     {"tidemark_sql_deadlocks_total", METRICS_COUNTER,
      "Statements of this node that failed with a deadlock.", OF_SQL(deadlocks), false},
     {"tidemark_sql_leases_lost_total", METRICS_COUNTER,
-     "Times that this node lost its lease, and any locks with it.", OF_SQL(leases_lost), false},
+     "Times that this node lost the lease under which the leader grants it locks. Its sessions "
+     "then lose their locks.",
+     OF_SQL(leases_lost), false},
 };
 
 static void put_sql(struct buf *out, const struct service *s)
@@ -543,7 +550,8 @@ struct archive_values {
 static const struct metric archive_metrics[] = {
     {"tidemark_archive_on", METRICS_GAUGE, "1: archive_mode is on.", OF_ARCHIVE(on), false},
     {"tidemark_archive_failing", METRICS_GAUGE,
-     "1: the last attempt to store a file failed, or this node misses the archive directory.",
+     "1: the last attempt to store a file failed, or this node finds that its archive directory is "
+     "lost.",
      OF_ARCHIVE(failing), false},
     {"tidemark_archive_files_total", METRICS_COUNTER, "Archive files that the cluster has stored.",
      OF_ARCHIVE(status.stats.stored_count), false},
@@ -555,14 +563,15 @@ static const struct metric archive_metrics[] = {
      OF_ARCHIVE(status.stats.stored_us), true},
     {"tidemark_archive_waiting_files", METRICS_GAUGE, "Complete files that are not stored yet.",
      OF_ARCHIVE(status.pending_count), false},
-    {"tidemark_archive_waiting_bytes", METRICS_GAUGE, "Log that is kept for waiting archive files.",
-     OF_ARCHIVE(status.held_size), false},
+    {"tidemark_archive_waiting_bytes", METRICS_GAUGE,
+     "Log retained for archive files that are not stored yet.", OF_ARCHIVE(status.held_size),
+     false},
     {"tidemark_archive_keep_bytes", METRICS_GAUGE, "The setting archive_keep_size.",
      OF_ARCHIVE(keep_size), false},
     {"tidemark_archive_gaps_total", METRICS_COUNTER, "Gaps in the archive.",
      OF_ARCHIVE(status.gaps.count), false},
-    {"tidemark_archive_gap_timestamp_seconds", METRICS_GAUGE, "When the archive last lost a file.",
-     OF_ARCHIVE(status.gaps.time_us), true},
+    {"tidemark_archive_gap_timestamp_seconds", METRICS_GAUGE,
+     "When the archive last got a gap, since 1970.", OF_ARCHIVE(status.gaps.time_us), true},
 };
 
 static void put_archive(struct buf *out, const struct member *m)
@@ -595,8 +604,8 @@ static const struct metric backup_metrics[] = {
      OF_BACKUP(last.index), false},
     {"tidemark_backup_size_bytes", METRICS_GAUGE, "Size of the last backup.", OF_BACKUP(last.size),
      false},
-    {"tidemark_backup_verified", METRICS_GAUGE, "1: the run that made it has also verified it.",
-     OF_BACKUP(verified), false},
+    {"tidemark_backup_verified", METRICS_GAUGE,
+     "1: the command that made the last backup has also verified it.", OF_BACKUP(verified), false},
 };
 
 static void put_backup(struct buf *out, const struct member *m)
@@ -623,12 +632,12 @@ static const struct metric tier_metrics[] = {
      OF_TIER(status.cold.count), false},
     {"tidemark_tier_cold_bytes", METRICS_GAUGE, "Size of the parts in the object store.",
      OF_TIER(status.cold.size), false},
-    {"tidemark_tier_due_bytes", METRICS_GAUGE, "Local parts that are to become cold.",
+    {"tidemark_tier_due_bytes", METRICS_GAUGE, "Local parts that are ready to move to the store.",
      OF_TIER(status.due.size), false},
     {"tidemark_tier_thaw_due_bytes", METRICS_GAUGE, "Cold parts that are to be rewritten.",
      OF_TIER(status.due_thaw.size), false},
     {"tidemark_tier_unverified_bytes", METRICS_GAUGE,
-     "Files of cold parts that this node keeps until it has verified their objects.",
+     "Local files of cold parts that this node retains until it has verified their objects.",
      OF_TIER(status.unverified.size), false},
     {"tidemark_tier_borrowed_parts", METRICS_GAUGE,
      "After a salvage, the parts that are still in the objects of the old cluster.",
@@ -636,16 +645,18 @@ static const struct metric tier_metrics[] = {
     {"tidemark_tier_damaged_parts", METRICS_GAUGE,
      "Cold parts whose objects are missing or corrupt.", OF_TIER(status.damaged_count), false},
     {"tidemark_tier_retired_bytes", METRICS_GAUGE,
-     "Objects of parts that are gone, which some node may still read.",
-     OF_TIER(status.retired.size), false},
+     "Objects of former cold parts, which some node may still read.", OF_TIER(status.retired.size),
+     false},
     {"tidemark_tier_released_bytes", METRICS_GAUGE,
      "Objects that no node needs, and that wait for their deletion.", OF_TIER(status.released.size),
      false},
     {"tidemark_tier_orphan_bytes", METRICS_GAUGE,
-     "Objects that the log does not know, at the last listing.", OF_TIER(status.orphans.size),
-     false},
+     "Objects that the cluster found when it last listed the store, but has no record of.",
+     OF_TIER(status.orphans.size), false},
     {"tidemark_tier_foreign_claims", METRICS_GAUGE,
-     "Claims in the object store from a copy of this cluster.", OF_TIER(foreign_claims), false},
+     "Marker objects (claims) which show that a copy of this cluster uses the same store. They "
+     "block the deletion of objects.",
+     OF_TIER(foreign_claims), false},
     {"tidemark_tier_failing_seconds", METRICS_GAUGE,
      "How long this node's requests to the store have failed; 0: the last one was answered.",
      OF_TIER(failing_us), true},

@@ -14,12 +14,15 @@ static const struct {
     const char *help;
     bool is_ms; /* the value is in milliseconds, and is exported in seconds */
 } families[] = {
-    {"tidemark_view_size_bytes", "The stored buckets, as of the last checkpoint.", false},
-    {"tidemark_view_dirty_buckets", "Buckets that a read computes from rows for some series.",
+    {"tidemark_view_size_bytes", "Size of the stored buckets, as of the last checkpoint.", false},
+    {"tidemark_view_dirty_buckets",
+     "Time buckets whose rows have changed, and that the view has yet to store. Queries compute "
+     "them from the rows, which is slower.",
      false},
-    {"tidemark_view_lag_seconds", "How long the oldest dirty bucket has waited.", true},
+    {"tidemark_view_lag_seconds", "How long the oldest dirty bucket has waited to be stored.",
+     true},
     {"tidemark_view_expiry_delay_seconds",
-     "How long rows past their retention have waited for the view.", true},
+     "How long the expiry of rows has waited for the view to store their buckets.", true},
 };
 
 static void put_sample(struct buf *out, size_t family, const struct rollup_status *s,

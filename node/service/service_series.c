@@ -32,9 +32,10 @@ void service_series_metrics(const struct service *s, struct buf *out)
     uint64_t active = series_usage_of(c).count;
     uint64_t total = retirement_total(c);
     put_value(out, "tidemark_series", METRICS_GAUGE, "Series of all tables.", total);
-    put_value(out, "tidemark_series_active", METRICS_GAUGE, "Series that count toward the limits.",
-              active);
-    put_value(out, "tidemark_series_ended", METRICS_GAUGE, "Series that are stored in ended files.",
+    put_value(out, "tidemark_series_active", METRICS_GAUGE,
+              "Series in memory. Only these count toward the limits on series.", active);
+    put_value(out, "tidemark_series_ended", METRICS_GAUGE,
+              "Series that have moved from memory to disk, because they have no recent rows.",
               total - active);
     put_value(out, "tidemark_series_woken_total", METRICS_COUNTER,
               "Ended series that a change has brought back into memory.", tsdb_series_woken(db));
@@ -48,14 +49,14 @@ void service_series_metrics(const struct service *s, struct buf *out)
     put_value(out, "tidemark_series_memory_bytes", METRICS_GAUGE,
               "The estimated memory of all series.", tsdb_series_memory(db));
     put_value(out, "tidemark_series_memory_limit_bytes", METRICS_GAUGE,
-              "The memory that the smallest voter has for series; 0 if it is unknown.",
+              "The memory for series on the voter with the least memory; 0 if it is unknown.",
               tsdb_series_budget(db));
     put_value(out, "tidemark_series_removed_total", METRICS_COUNTER,
               "Series that were removed because they had no rows.", tsdb_series_removed(db));
     put_value(out, "tidemark_index_memory_bytes", METRICS_GAUGE,
               "The memory of the indexes of ordinary tables.", tsdb_key_cache_size(db));
     put_value(out, "tidemark_index_memory_limit_bytes", METRICS_GAUGE,
-              "The memory that this node has for those indexes.", tsdb_key_cache_limit(db));
+              "The memory limit for the indexes of ordinary tables.", tsdb_key_cache_limit(db));
     put_value(out, "tidemark_index_disk_bytes", METRICS_GAUGE,
               "The disk space of the indexes that do not fit into memory.",
               key_paging_space(db)->size);
@@ -71,8 +72,9 @@ void service_intake_metrics(const struct service *s, struct buf *out)
               "Samples of remote write and OTLP that were invalid, expired or beyond a limit.",
               s->intake.dropped_count);
     put_value(out, "tidemark_metric_samples_duplicate_total", METRICS_COUNTER,
-              "Samples that were discarded because the other sender of a pair is stored.",
+              "Samples that were discarded because the other Prometheus server of a redundant pair "
+              "has delivered the series.",
               s->intake.duplicate_count);
     put_value(out, "tidemark_metric_exemplars_dropped_total", METRICS_COUNTER,
-              "Exemplars that were sent. None is stored.", s->intake.exemplar_count);
+              "Exemplars that this node has received. None is stored.", s->intake.exemplar_count);
 }

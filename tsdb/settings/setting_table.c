@@ -38,8 +38,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "kB",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "The size at which an archive file is completed. A file is also completed at a "
-                    "quarter of archive_keep_size."},
+     .description = "The size at which an archive file is closed, so that it can be stored. If a "
+                    "quarter of archive_keep_size is less, that size applies."},
     {.key = SETTING_KEY_ARCHIVE_KEEP_SIZE,
      .name = "archive_keep_size",
      .type = SETTING_BYTES,
@@ -51,8 +51,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
      .description =
-         "How much log every node keeps for archive files that are not stored yet. Beyond "
-         "it, the oldest files are given up and the archive gets a gap."},
+         "How much log every node retains for archive files that are not stored yet. If more log "
+         "waits, the oldest of those files are never stored, and the archive gets a gap."},
     {.key = SETTING_KEY_ARCHIVE_MODE,
      .name = "archive_mode",
      .is_common = true,
@@ -74,8 +74,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "s",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description =
-         "How long a change may wait before its archive file is completed. 0 means no limit."},
+     .description = "The longest time from a change until the archive file that holds it is "
+                    "closed, so that the file can be stored. 0 means no limit."},
     {.key = SETTING_KEY_AUTOVACUUM,
      .name = "autovacuum",
      .type = SETTING_BOOL,
@@ -95,7 +95,7 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "s",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "How often autovacuum looks for such tables."},
+     .description = "How often autovacuum looks for tables that need a VACUUM."},
     {.key = SETTING_KEY_AUTOVACUUM_VACUUM_SCALE_FACTOR,
      .name = "autovacuum_vacuum_scale_factor",
      .type = SETTING_FRACTION,
@@ -116,7 +116,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "rows",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "The number of deleted or replaced rows above which autovacuum takes a table."},
+     .description = "The number of deleted or replaced rows above which autovacuum starts a VACUUM "
+                    "of a table. autovacuum_vacuum_scale_factor adds to this number."},
     {.key = SETTING_KEY_CHECKPOINT_COMPLETION_TARGET,
      .name = "checkpoint_completion_target",
      .type = SETTING_FRACTION,
@@ -136,9 +137,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
      .description =
-         "Whether a standalone node syncs rows before it acknowledges them, and after "
-         "wal_writer_delay. With off, a power failure can lose acknowledged writes at every level. "
-         "DDL and checkpoints are still synced. Level 3 and clusters refuse off."},
+         "Whether a standalone node syncs written rows to disk, at a commit or in the background. "
+         "With off, a power failure can lose acknowledged writes at every WAL level. DDL and "
+         "checkpoints are still synced. The value off is refused at WAL level 3 and in a cluster."},
     {.key = SETTING_KEY_MAX_SLOT_WAL_KEEP_SIZE,
      .name = "max_slot_wal_keep_size",
      .type = SETTING_BYTES,
@@ -148,10 +149,11 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "bytes",
      .postgres_unit = "MB",
      .scope = "cluster",
-     .description = "The most Raft log that is retained for slow or absent replicas, in complete "
-                    "segments and including the last 1,024 entries. A replica that needs more "
-                    "installs a snapshot. 0 retains nothing for replicas. It also bounds the "
-                    "changes that a replication slot holds back. A slot that exceeds it is lost."},
+     .description = "The most Raft log that is retained for slow or absent replicas. It is counted "
+                    "in complete segments, and the last 1,024 entries count toward it. A replica "
+                    "that needs more installs a snapshot. 0 retains nothing for replicas. The same "
+                    "limit applies to the changes that the reader of a replication slot has not "
+                    "confirmed. A slot that exceeds the limit loses changes, and counts as lost."},
     {.key = SETTING_KEY_MAX_WAL_SENDERS,
      .name = "max_wal_senders",
      .type = SETTING_INT,
@@ -161,8 +163,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "streams",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description =
-         "How many change streams a node serves at the same time. It never limits Raft peers."},
+     .description = "How many change streams a node serves at the same time. Replication between "
+                    "nodes does not count toward this limit."},
     {.key = SETTING_KEY_MAX_WAL_SIZE,
      .name = "max_wal_size",
      .type = SETTING_BYTES,
@@ -185,8 +187,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "bytes",
      .postgres_unit = "MB",
      .scope = "cluster",
-     .description = "Segments that a checkpoint frees are kept for reuse while the log is smaller "
-                    "than this. The rest are deleted. It must not exceed max_wal_size."},
+     .description =
+         "Segments that a checkpoint frees are retained for reuse while the log is smaller than "
+         "this. The rest are deleted. The value must not exceed max_wal_size."},
     {.key = SETTING_KEY_NODE_REPLACE,
      .name = "node.replace",
      .type = SETTING_ENUM,
@@ -194,9 +197,10 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "auto",
      .unit = "",
      .scope = "cluster",
-     .description = "What happens when a member comes back with an empty data directory. With "
-                    "auto, the new node takes over the vote once it has caught up and the old node "
-                    "is silent. With manual, it waits for \"tidemark node replace\"."},
+     .description = "What happens when a member comes back with an empty data directory. It then "
+                    "counts as a new node with the old name. With auto, the new node replaces the "
+                    "old one as a voter, once it has caught up and the old one does not respond. "
+                    "With manual, it waits for \"tidemark node replace\"."},
     {.key = SETTING_KEY_RAFT_ELECTION_TIMEOUT,
      .name = "raft.election_timeout",
      .type = SETTING_DURATION,
@@ -240,9 +244,10 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description = "How long a node keeps the checkpoint from before a drop, a large delete or a "
-                    "shortened retention, for RESTORE. Only the time in which the node runs "
-                    "counts. 0 keeps none, and releases all at once."},
+     .description =
+         "How long a node keeps the checkpoint from before a drop, a large delete or a shortened "
+         "retention, so that RESTORE can undo that change. Only the time in which the node runs "
+         "counts. 0 keeps no checkpoints, and at once releases those that are kept already."},
     {.key = SETTING_KEY_CHECKPOINT_KEEP_SIZE,
      .name = "ts.checkpoint.keep_size",
      .type = SETTING_BYTES,
@@ -265,8 +270,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .description =
          "What happens when a row has the same series and timestamp as an existing row. override "
          "replaces the old row, merge replaces only the values that the new row has, and discard "
-         "keeps the old row. In tables created by the line protocol, override acts like merge. A "
-         "change returns after a checkpoint, and applies to the rows that are written after that."},
+         "ignores the new row. In tables created by the line protocol, override acts like merge. A "
+         "command that changes this setting waits for a checkpoint. The new rule applies to the "
+         "rows that are written after that checkpoint."},
     {.key = SETTING_KEY_FUTURE_ROWS_AFTER,
      .name = "ts.future_rows.after",
      .type = SETTING_DURATION,
@@ -276,8 +282,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_4,
-     .description = "A row whose time is further ahead of the leader's clock is counted and "
-                    "reported to its writer. 0 turns the check off."},
+     .description =
+         "A row whose time is more than this ahead of the leader's clock is reported to its "
+         "writer, and counted in the view tidemark_write_account. 0 turns the check off."},
     {.key = SETTING_KEY_FUTURE_ROWS_REFUSE,
      .name = "ts.future_rows.refuse",
      .is_common = true,
@@ -286,7 +293,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_4,
-     .description = "Whether rows beyond ts.future_rows.after are refused instead of stored."},
+     .description =
+         "Whether a row is refused if its time lies more than ts.future_rows.after in the future."},
     {.key = SETTING_KEY_LINES_AUTO_CREATE,
      .name = "ts.line_protocol.auto_create",
      .is_common = true,
@@ -314,9 +322,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "bytes",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description =
-         "The maximum size of a page of the manifest. A checkpoint writes only the pages "
-         "that have changed. A manifest of over 128 times this size has larger pages."},
+     .description = "The maximum size of a page of the manifest, which lists the tables and files "
+                    "of a checkpoint. A checkpoint writes only the pages that have changed. A "
+                    "manifest of over 128 times this size has larger pages."},
     {.key = SETTING_KEY_MEM_SEGMENT_SIZE,
      .name = "ts.mem_segment_size.max_limit",
      .type = SETTING_BYTES,
@@ -327,9 +335,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .scope = "cluster",
      .description =
          "The memory for rows that are not yet in a checkpoint. At half of it, a checkpoint starts "
-         "early. At the limit, new writes wait for free memory and are rejected after 10 s. "
-         "Unless you set it, it grows to a 64th of the smallest node's memory. The metric "
-         "tidemark_rows_memory_limit_bytes has the value in force."},
+         "early. At the limit, new writes wait for free memory and are rejected after 10 s. Unless "
+         "you set a value, the limit is the default or a 64th of the smallest node's memory, "
+         "whichever is more. The metric tidemark_rows_memory_limit_bytes has the value in force."},
     {.key = SETTING_KEY_PARTITION_INTERVAL,
      .name = "ts.partition_interval",
      .type = SETTING_DURATION,
@@ -338,9 +346,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "10d",
      .unit = "ms",
      .scope = "cluster",
-     .description =
-         "The time span of one partition. Large parts are not compacted across partitions, so "
-         "expiry can delete complete files and a scan of a time range reads few files."},
+     .description = "Stored rows are divided by time into partitions of this length. Compaction "
+                    "does not join large parts of different partitions, so expiry can delete "
+                    "complete files and a scan of a time range reads few files."},
     {.key = SETTING_KEY_SCAN_BATCH_SIZE,
      .name = "ts.scan.batch_size",
      .type = SETTING_INT,
@@ -359,9 +367,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description =
-         "How often each node verifies all its logs and parts, at most once in 10 s. "
-         "0 means 7 days while ts.scrub.rate has its default value, and 10 s otherwise."},
+     .description = "How often each node verifies all its logs and parts, at most once in 10 s. 0 "
+                    "means every 7 days. But if you have changed ts.scrub.rate, 0 means every 10 "
+                    "s, so that the node verifies continuously at your rate."},
     {.key = SETTING_KEY_SCRUB_RATE,
      .name = "ts.scrub.rate",
      .type = SETTING_BYTES,
@@ -406,9 +414,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "series",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "The maximum number of series in one series file. A checkpoint rewrites each "
-                    "file in which a series was removed or got other tags, so smaller files make "
-                    "that cheaper."},
+     .description = "The maximum number of series in one of the files in which a checkpoint stores "
+                    "the tags of series. A checkpoint rewrites each file in which a series was "
+                    "removed or had its tags changed, so smaller files make that cheaper."},
     {.key = SETTING_KEY_SERIES_RETIRE_AFTER,
      .name = "ts.series.retire_after",
      .type = SETTING_DURATION,
@@ -418,8 +426,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description = "A series leaves memory once its last row is this much older than the "
-                    "newest row of its table. It stays readable and writable. 0 means never."},
+     .description =
+         "A series ends, and moves from memory to disk, once its last row is this much older than "
+         "the newest row of its table. It stays readable and writable. 0 means never."},
     {.key = SETTING_KEY_SERIES_RETIRE_INTERVAL,
      .name = "ts.series.retire_interval",
      .type = SETTING_DURATION,
@@ -429,8 +438,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description = "How often the leader searches for ended series. A series that was written "
-                    "since the last search stays in memory, whatever the times of its rows."},
+     .description = "How often the leader searches for series that can leave memory because of "
+                    "ts.series.retire_after. A series that was written since the last search stays "
+                    "in memory, whatever the times of its rows."},
     {.key = SETTING_KEY_SERIES_RETIRE_MIN_COUNT,
      .name = "ts.series.retire_min_count",
      .type = SETTING_INT,
@@ -440,8 +450,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "series",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_5,
-     .description = "A table with fewer active series keeps them all in memory. 0 is for tests: "
-                    "every series without new rows leaves memory at the next checkpoint."},
+     .description =
+         "No series of a table leaves memory while the table has fewer series in memory than this. "
+         "0 is for tests: every series without new rows leaves memory at the next checkpoint."},
     {.key = SETTING_KEY_SNAPSHOT_RATE,
      .name = "ts.snapshot.rate",
      .type = SETTING_BYTES,
@@ -450,8 +461,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "64MiB",
      .unit = "bytes/s",
      .scope = "cluster",
-     .description =
-         "How fast a node sends snapshot files, in total to all receivers. 0 means no limit."},
+     .description = "How fast a node sends Raft snapshots to nodes that are catching up, for all "
+                    "those nodes together. 0 means no limit."},
     {.key = SETTING_KEY_TIER_COLD_AFTER,
      .name = "ts.tier.cold_after",
      .is_common = true,
@@ -462,9 +473,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_3,
-     .description = "A part moves to the object store once all its rows are older than this. The "
-                    "store then has the only live copy of those rows. 0 turns tiering off, and "
-                    "cold parts return to the local disks as space allows."},
+     .description = "A data file (part) moves to the object store once all its rows are older than "
+                    "this. The store then has the only live copy of those rows. 0 turns tiering "
+                    "off, and the moved parts return to the local disks as space allows."},
     {.key = SETTING_KEY_TIER_SCRUB_RATE,
      .name = "ts.tier.scrub_rate",
      .type = SETTING_BYTES,
@@ -474,8 +485,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "bytes/s",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_3,
-     .description = "How fast each voter reads its share of the cold parts to find corruption. 0 "
-                    "turns that off."},
+     .description = "How fast each voter reads parts in the object store to find corruption. The "
+                    "voters divide the parts among them. 0 turns that off."},
     {.key = SETTING_KEY_TIER_UPLOAD_RATE,
      .name = "ts.tier.upload_rate",
      .type = SETTING_BYTES,
@@ -494,8 +505,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "1m",
      .unit = "ms",
      .scope = "cluster",
-     .description = "The time between checkpoints. A checkpoint moves rows from memory to parts, "
-                    "so that the log can be truncated. Its other name is checkpoint_timeout."},
+     .description =
+         "The time between checkpoints. A checkpoint moves rows from memory to parts, so that the "
+         "log can be truncated. The setting also has PostgreSQL's name checkpoint_timeout."},
     {.key = SETTING_KEY_RECOVERY_MODE,
      .name = "ts.wal.recovery_mode",
      .type = SETTING_ENUM,
@@ -508,7 +520,7 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .description =
          "What a node does at startup if its local WAL is corrupt. tolerate_corrupted_tail_records "
          "accepts corruption only at the end. absolute_consistency refuses to start. "
-         "point_in_time_recovery keeps only what precedes the corruption. "
+         "point_in_time_recovery recovers only what precedes the corruption. "
          "skip_any_corrupted_records skips the corrupt records."},
     {.key = SETTING_KEY_TS_WAL_LEVEL,
      .name = "ts.wal.wal_level",
@@ -519,11 +531,11 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "2",
      .unit = "",
      .scope = "cluster",
-     .description =
-         "When a standalone node acknowledges a write. 0 (off): immediately, without logging it. 1 "
-         "(sync): when the local WAL is synced. 2 (flush): when the file system has it. 3 (byrl): "
-         "when the Raft log is synced. A cluster starts at level 3 and waits for a synced majority "
-         "at every level. There, levels 1 and 2 add a local copy."},
+     .description = "When a standalone node acknowledges a write. 0 (off): immediately, without "
+                    "logging it. 1 (sync): when the local WAL is synced. 2 (flush): when the file "
+                    "system has it. 3 (byrl): when the Raft log is synced. A cluster starts at "
+                    "level 3 and waits for a synced majority at every level. In a cluster, levels "
+                    "1 and 2 also copy each change to the node's local WAL."},
     {.key = SETTING_KEY_WAL_BUFFERS,
      .name = "wal_buffers",
      .type = SETTING_BYTES,
@@ -534,7 +546,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "8kB",
      .scope = "cluster",
      .description = "The maximum size of the records that are batched into one log write. A larger "
-                    "record is written alone. The status counts how often the buffer was full."},
+                    "record is written alone. The metric tidemark_log_buffers_full_total counts "
+                    "how often the buffer was full."},
     {.key = SETTING_KEY_WAL_COMPRESSION,
      .name = "wal_compression",
      .type = SETTING_ENUM,
@@ -542,10 +555,11 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "off",
      .unit = "",
      .scope = "cluster",
-     .description = "How the node that accepts writes compresses their log entry. All nodes store "
-                    "and send the compressed form, and can read every choice. An entry that "
-                    "shrinks by less than an eighth stays uncompressed. With off, Prometheus "
-                    "metrics still get lz4."},
+     .description =
+         "How the node that accepts writes compresses their log entry. All nodes store and send "
+         "the compressed form, and can read it whatever this setting says. An entry that shrinks "
+         "by less than an eighth stays uncompressed. With off, samples from remote write and OTLP "
+         "are still compressed with lz4, because each sample repeats the labels of its series."},
     {.key = SETTING_KEY_WAL_KEEP_SEGMENTS,
      .name = "wal_keep_segments",
      .type = SETTING_INT,
@@ -565,10 +579,10 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description =
-         "What the log may be used for besides recovery and Raft. minimal allows nothing else, "
-         "replica allows the archive, and logical also allows the change stream. It never limits "
-         "Raft peers, and it is not the same setting as ts.wal.wal_level."},
+     .description = "What the log may be used for besides recovery and Raft. minimal allows "
+                    "nothing else, replica allows the archive, and logical also allows the change "
+                    "stream. Replication between nodes works with every value. Durability has a "
+                    "separate setting, ts.wal.wal_level."},
     {.key = SETTING_KEY_WAL_SYNC_METHOD,
      .name = "wal_sync_method",
      .type = SETTING_ENUM,
@@ -577,8 +591,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "",
      .scope = "cluster",
      .description = "How log records are made durable. fdatasync and fsync make one call after a "
-                    "batch of writes. open_datasync and open_sync write through, as O_DSYNC and "
-                    "O_SYNC do. At level flush the local WAL is never written through."},
+                    "batch of writes. open_datasync and open_sync sync each write, as O_DSYNC and "
+                    "O_SYNC do. At WAL level 2 (flush), these two do not sync each write of the "
+                    "local WAL, because that log is synced in the background."},
     {.key = SETTING_KEY_WAL_WRITER_DELAY,
      .name = "wal_writer_delay",
      .type = SETTING_DURATION,
@@ -587,7 +602,7 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .initial = "200ms",
      .unit = "ms",
      .scope = "cluster",
-     .description = "At level flush, how long after a write the local WAL is synced in the "
+     .description = "At WAL level 2 (flush), how long after a write the local WAL is synced in the "
                     "background. A power failure can lose the writes of this period."},
     {.key = SETTING_KEY_XACT_LOGGED_DELETE_ROWS,
      .name = "xact_logged_delete_rows",
@@ -598,8 +613,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "rows",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "A DELETE by time and tags logs the old values of up to this many rows. A "
-                    "larger one logs only its ranges."},
+     .description = "A DELETE by time and tags logs the old values of up to this many rows. If it "
+                    "deletes more rows, it logs only the deleted time range of each series."},
     {.key = SETTING_KEY_XACT_LOGGED_DELETE_SIZE,
      .name = "xact_logged_delete_size",
      .type = SETTING_BYTES,
@@ -610,8 +625,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .postgres_unit = "MB",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "Once a transaction is this large, a DELETE logs no old values of further "
-                    "rows, so that more rows fit. With wal_level = logical it always logs them."},
+     .description =
+         "Once a transaction is this large, a DELETE logs no old values of further rows, so that "
+         "more rows fit into the transaction. With wal_level = logical it always logs them."},
     {.key = SETTING_KEY_XACT_RETRY_TIMEOUT,
      .name = "xact_retry_timeout",
      .type = SETTING_DURATION,
@@ -621,8 +637,9 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "ms",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "How long a single statement outside a transaction is run again after write "
-                    "conflicts. It then fails with SQLSTATE 40001."},
+     .description =
+         "For how long the node retries a single statement outside a transaction if it conflicts "
+         "with other writes. After that time, the statement fails with SQLSTATE 40001."},
     {.key = SETTING_KEY_XACT_UNDO_LIST_SIZE,
      .name = "xact_undo_list_size",
      .type = SETTING_INT,
@@ -632,8 +649,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .unit = "rows",
      .scope = "cluster",
      .cluster_version = CLUSTER_VERSION_2,
-     .description = "How many committed changes pg_stat_undo lists one by one. It adds up the "
-                    "older ones by table."},
+     .description = "How many committed changes pg_stat_undo lists one by one. For older changes, "
+                    "that view shows only the totals of each table."},
 };
 
 size_t settings_count(void)

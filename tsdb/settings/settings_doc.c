@@ -29,7 +29,15 @@ static const char head[] =
     "```\n"
     "\n"
     "A change takes effect at once, unless its entry says otherwise. Times and sizes have\n"
-    "[units](parameters.md#units). A fraction such as `0.5` has at most three decimal places.\n";
+    "[units](parameters.md#units). A fraction such as `0.5` has at most three decimal places.\n"
+    "\n"
+    "The entries use these terms, and the [glossary](../glossary.md) has the others:\n"
+    "\n"
+    "- A node has [two logs](../durability.md), the *Raft log* and the *local WAL*. Their files\n"
+    "  are *segments*. The *WAL level* is the value of `ts.wal.wal_level`.\n"
+    "- A [checkpoint](../checkpoints.md) writes the rows in memory to data files, called *parts*.\n"
+    "- A [series](../data-model.md) is the rows of one source, such as one host.\n"
+    "- The [archive](../archive.md) is a copy of the log, for a restore to a point in time.\n";
 
 static void put_settings(bool are_common, struct buf *out)
 {

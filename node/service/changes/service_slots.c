@@ -117,7 +117,7 @@ void service_slots_metrics(const struct service *s, struct buf *out)
         const char *name;
         const char *help;
     } families[] = {
-        {"tidemark_slot_retained_bytes", "Changes that a replication slot holds back."},
+        {"tidemark_slot_retained_bytes", "Changes retained until the slot's reader confirms them."},
         {"tidemark_slot_confirmed_index", "The log index up to which a slot is confirmed."},
     };
     metrics_text_family(out, "tidemark_change_streams", METRICS_GAUGE,
