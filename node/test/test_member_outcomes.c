@@ -15,6 +15,7 @@ static void open_with_proposal(struct solo *s, struct solo_ask *write, uint64_t 
     buf_put_varint(outcome, member_last_proposed(s->member));
     buf_put_varint(outcome, member_status(s->member).replica.term + later);
     buf_put_u8(outcome, ERR_RANGE);
+    buf_put_u8(outcome, ERR_CAUSE_QUOTA);
     member_result_put(outcome, &(struct tsdb_result){.kind = COMMAND_WRITE});
     buf_put_blob(outcome, bytes_str("too far"));
     buf_put_blob(outcome, (struct bytes){0});
@@ -43,6 +44,19 @@ TEST(member_outcomes, x2_only_the_result_of_the_same_entry_answers_a_proposal)
     if (!weaken_skip()) {
         EXPECT_ERR(code_after_outcome(1, HANDOVER_WEAKEN_OUTCOMES), ERR_RANGE);
     }
+}
+
+TEST(member_outcomes, a_refusal_keeps_its_cause)
+{
+    struct solo s;
+    struct solo_ask write = {0};
+    struct buf outcome = {0};
+    open_with_proposal(&s, &write, 0, &outcome);
+    member_outcomes_take(s.member, buf_bytes(&outcome));
+    EXPECT(write.answered);
+    EXPECT_UINT(write.reply.cause, ERR_CAUSE_QUOTA);
+    buf_deinit(&outcome);
+    solo_close(&s);
 }
 
 TEST(member_outcomes, a_truncated_outcome_is_ignored)

@@ -56,6 +56,7 @@ void member_outcomes_keep(struct member *m, uint64_t index, uint64_t term,
     buf_put_varint(&o->outcome, term);
     for (const struct tsdb_result *r = results->items; r < results->items + results->count; r++) {
         buf_put_u8(&o->outcome, (uint8_t)r->code);
+        buf_put_u8(&o->outcome, (uint8_t)r->cause);
         member_result_put(&o->outcome, r);
         buf_put_blob(&o->outcome, bytes_str(r->text));
         buf_reset(&o->losses);
@@ -104,10 +105,11 @@ void member_outcomes_ask(struct member *m, uint64_t leader)
 static void read_one(struct cursor *c, struct tsdb_result *r)
 {
     uint8_t code = cursor_u8(c);
-    *r = (struct tsdb_result){.code = (enum err_code)code};
+    uint8_t cause = cursor_u8(c);
+    *r = (struct tsdb_result){.code = (enum err_code)code, .cause = (enum err_cause)cause};
     member_result_read(c, r);
     struct bytes text = cursor_blob(c);
-    c->bad |= code >= ERR_CODE_COUNT || text.size >= sizeof r->text;
+    c->bad |= code >= ERR_CODE_COUNT || cause >= ERR_CAUSE_COUNT || text.size >= sizeof r->text;
     if (!c->bad && text.size > 0) {
         memcpy(r->text, text.data, text.size);
     }

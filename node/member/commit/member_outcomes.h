@@ -6,7 +6,8 @@
  * leader asks its successor for them. Without a response it waits until it has applied them itself.
  *
  *   result:   kind u8 | flags u8 | index varint | session varint | rows varint
- *   outcome:  index varint | term varint | (code u8 | result | text blob | losses blob) ... */
+ *   outcome:  index varint | term varint |
+ *             (code u8 | cause u8 | result | text blob | losses blob) ... */
 #ifndef TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_OUTCOMES_H
 #define TIDEMARK_NODE_MEMBER_COMMIT_MEMBER_OUTCOMES_H
 
