@@ -79,8 +79,9 @@ static enum err_code carry_out(struct deletion *d, struct err *e)
     record_close(w);
     if (answer->keeps_frozen_buckets) {
         (void)fputs("tidemark: warning: a materialized view still counts the deleted rows in its "
-                    "frozen buckets. To remove those buckets, use DELETE on the view in 'tidemark "
-                    "sql'\n",
+                    "frozen buckets, or the table's history does. To remove a view's buckets, use "
+                    "DELETE on the view in 'tidemark sql'. To remove history, delete by --tags, "
+                    "for all times or with --from\n",
                     d->cli->err);
     }
     if (answer->changes_old_buckets) {
