@@ -74,6 +74,26 @@ class Standalone(Case):
         self.sql("SELECT pg_create_restore_point('p')")
         self.assertEqual(self.causes()[-1], ('restore point "p"', ""))
 
+    def create_history(self):
+        self.sql("CREATE TABLE t (ts timestamptz, k int, g int TAG, v int, PRIMARY KEY (ts, k))",
+                 "ALTER TABLE t KEEP ROWS FOR 100y, 1h FOREVER",
+                 "INSERT INTO t VALUES ('2020-01-01', 1, 1, 1), ('2020-01-01', 2, 2, 2)",
+                 "SELECT drop_chunks('t', timestamptz '2020-02-01')")
+
+    def test_an_update_of_tags_counts_the_series_that_have_only_history(self):
+        self.create_history()
+        self.sql("UPDATE t SET g = 0")
+        self.assertEqual(self.causes()[-1], ("update", "defaultdb.t"))
+
+    def test_a_delete_of_only_history_waits_for_a_rewrite(self):
+        self.create_history()
+        with psycopg.connect(self.nodes.dsn()) as other:
+            other.execute("ALTER TABLE t ADD TAG x int DEFAULT 1")
+            with self.assertRaises(psycopg.errors.LockNotAvailable):
+                self.sql("SET lock_timeout = '2s'", "DELETE FROM t WHERE k = 1")
+        self.assertEqual(self.sql("DELETE FROM t WHERE k = 1",
+                                  "SELECT sum(v) FROM t WHERE ts > '-infinity'"), [(2,)])
+
     def test_views_and_other_protocols_count_too(self):
         for name in "abc":
             self.create(name, 200)

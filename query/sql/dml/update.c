@@ -260,6 +260,7 @@ struct tag_step {
     struct buf keys;
     struct buf next_values;
     struct sql_earlier_changes *earlier; /* changes made by earlier WITH items; may be NULL */
+    uint64_t series_count;
 };
 
 static void end_step(struct sql_execution *x, struct tag_step *s)
@@ -299,6 +300,7 @@ static bool add_series(struct sql_execution *x, struct tag_step *s,
         transaction_put_key(&s->keys, series);
     }
     sql_part_note_series(x->transaction, targets->table, series);
+    s->series_count++;
     x->row_count += (uint64_t)columns[targets->count].values[row].integer;
     return !sql_failed(x->context);
 }
@@ -329,7 +331,8 @@ static void add_rowless(void *step, const struct series *const *series, size_t c
     sql_arena_deinit(&a);
 }
 
-static void update_tags(struct sql_execution *x, const struct sql_query *query)
+/* Returns the number of series. */
+static uint64_t update_tags(struct sql_execution *x, const struct sql_query *query)
 {
     const struct update_plan *plan = x->plan;
     struct tag_step s = {.earlier = sql_earlier_changes_open(x, plan->targets.table)};
@@ -350,14 +353,16 @@ static void update_tags(struct sql_execution *x, const struct sql_query *query)
     sql_tag_encoder_deinit(&s.tags);
     buf_deinit(&s.values);
     buf_deinit(&s.next_values);
+    return s.series_count;
 }
 
 static void run_update(struct sql_execution *x)
 {
     const struct update_plan *plan = x->plan;
     sql_return_rows(x, plan->returning);
+    uint64_t rowless_count = 0;
     if (plan->rowless != NULL && sql_has_frozen_buckets(x, plan->targets.table)) {
-        update_tags(x, plan->rowless);
+        rowless_count = update_tags(x, plan->rowless);
         if (x->context->error.hint[0] == '\0') {
             sql_hint(x->context, "It failed for a series that has no rows, but whose tags history "
                                  "or a materialized view still shows. WHERE can leave it out.");
@@ -365,7 +370,7 @@ static void run_update(struct sql_execution *x)
     }
     bool joins_series = plan->joined != NULL;
     if (joins_series || plan->query != NULL) {
-        update_tags(x, joins_series ? plan->joined : plan->query);
+        (void)update_tags(x, joins_series ? plan->joined : plan->query);
     }
     if (!joins_series && plan->rows != NULL && !sql_failed(x->context)) {
         x->row_count = sql_run_edit(x, plan->rows);
@@ -373,7 +378,8 @@ static void run_update(struct sql_execution *x)
     if (plan->frozen != NULL) {
         sql_report_updated_buckets(x, plan->frozen, &plan->assigned);
     }
-    x->transaction->now.is_wide |= plan->wide_rows_min != 0 && x->row_count >= plan->wide_rows_min;
+    x->transaction->now.is_wide |=
+        plan->wide_rows_min != 0 && x->row_count + rowless_count >= plan->wide_rows_min;
 }
 
 static const struct sql_statement_kind kinds[] = {

@@ -7,7 +7,9 @@
 #include "proto/cluster_version.h"
 #include "sql/constraints/key_checks.h"
 #include "sql/core/sql_check.h"
+#include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/row_changes.h"
+#include "sql/dml/row_editor.h"
 #include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/relation_steps.h"
@@ -154,6 +156,51 @@ static bool fills_kept_series(const struct table_draft *d, const struct field_so
            (table_has_history(d->before) || sql_dependent_rollup(catalog, d->before, NULL) != NULL);
 }
 
+/* For a field that becomes NOT NULL. A series without rows gives its tags to later rows, so a
+ * rewrite must remove it if that tag is null. Fails if the series has buckets, which must stay. */
+static bool leaves_null_series(const struct table_draft *d, const char *field)
+{
+    struct stored_index index;
+    bool is_empty = false;
+    if (!find_column(d->table, field, &index) || !table_field(d->table, index).not_null ||
+        !sql_belongs_to_series(d->table, index) ||
+        !sql_relation_is_empty(d->x, d->before, &is_empty)) { /* closes the table */
+        return false;
+    }
+    enum sql_rowless_nulls nulls = sql_find_rowless_nulls(d->x, d->before, field);
+    if (nulls == SQL_NULLS_IN_BUCKETS) {
+        (void)sql_fail_stored_nulls(d->x->context, d->table, field);
+        sql_hint(d->x->context, "History or a materialized view shows a series without this tag. "
+                                "Set the tag with UPDATE first, or give a new tag a DEFAULT.");
+    }
+    return nulls == SQL_NULLS_IN_EMPTY_SERIES;
+}
+
+static bool gets_values(const struct table_draft *d, const char *field)
+{
+    for (uint32_t i = 0; i < d->sources.count; i++) {
+        const struct field_source *source = d->sources.items[i];
+        if (source->value != NULL && strcmp(source->field, field) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool must_remove_series(const struct table_draft *d)
+{
+    bool must = false;
+    for (uint32_t i = 0; i < d->sources.count; i++) {
+        const struct field_source *source = d->sources.items[i];
+        must |= source->value == NULL && leaves_null_series(d, source->field);
+    }
+    for (uint32_t i = 0; i < d->unproved_not_null.count; i++) {
+        const char *field = sql_name_at(d->unproved_not_null, i);
+        must |= !gets_values(d, field) && leaves_null_series(d, field);
+    }
+    return must;
+}
+
 /* Whether the existing rows must be rewritten. A new nullable column without a default needs no
  * rewrite. */
 static bool needs_rewrite(const struct table_draft *d)
@@ -178,7 +225,7 @@ static bool needs_rewrite(const struct table_draft *d)
     if (!is_empty && lacking != NULL) {
         return sql_fail_stored_nulls(d->x->context, d->table, lacking);
     }
-    return !is_empty || d->changes_storage || fills_series;
+    return must_remove_series(d) || !is_empty || d->changes_storage || fills_series;
 }
 
 /* --- validating --- */

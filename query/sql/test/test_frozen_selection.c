@@ -200,3 +200,42 @@ TEST(frozen_selection, an_update_that_also_moves_times_reaches_a_series_that_has
     EXPECT_RUN(c, SUMS("g"), "a1|736\nb1|1000");
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, not_null_checks_the_tags_of_series_that_have_only_history)
+{
+    static const char *const cases[][2] = {
+        {"UPDATE r SET g = nullif(k, 'b')", "UPDATE 124"},
+        {"ALTER TABLE r ALTER g SET NOT NULL", "ERROR 23502"},
+        {"BEGIN", "BEGIN"},
+        {"UPDATE r SET g = 'set' WHERE g IS NULL", "UPDATE 0"},
+        {"ALTER TABLE r ALTER g SET NOT NULL", "ALTER TABLE"},
+        {"COMMIT", "COMMIT"},
+        {"DELETE FROM r WHERE k = 'a'", "DELETE 124"},
+        {"ALTER TABLE r ADD TAG h text NOT NULL", "ERROR 23502"},
+        {SUMS("g"), "set|1000"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
+}
+
+TEST(frozen_selection, an_empty_series_brings_no_null_into_a_tag_that_is_not_null)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    PREPARE(c, "DELETE FROM r WHERE k = 'a'");
+    PREPARE(c, "ALTER TABLE r ALTER g SET NOT NULL");
+    PREPARE(c, "INSERT INTO r (ts, v, k, g) VALUES ('2023-12-09Z', 7, 'a', 'new')");
+    EXPECT_RUN(c, SUMS("g"), "new|7\nold|1000");
+    session_fixture_close(&f);
+}
+
+TEST(frozen_selection, a_delete_leaves_the_history_of_a_series_whose_rows_it_skips)
+{
+    struct session_fixture f;
+    struct session_client *c = open_purged(&f);
+    EXPECT_RUN(c, "WITH u AS (UPDATE r SET g = 'y' WHERE k = 'a') DELETE FROM r", "DELETE 0");
+    EXPECT_RUN(c, SUMS("g"), "y|736");
+    session_fixture_close(&f);
+}

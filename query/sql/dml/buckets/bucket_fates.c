@@ -5,6 +5,7 @@
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/frozen_selection.h"
+#include "sql/dml/earlier_changes.h"
 #include "sql/dml/row_editor.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/history.h"
@@ -30,10 +31,19 @@ static void remove_history(struct sql_execution *x, const struct table *t, struc
     }
 }
 
-static void put_keys(void *keys, const struct series *const *series, size_t count)
+struct deleted_series {
+    struct sql_earlier_changes *earlier; /* may be NULL */
+    struct buf keys;
+};
+
+/* The DELETE skips the rows of a series that an earlier WITH item has updated, and so its history. */
+static void put_keys(void *deleted, const struct series *const *series, size_t count)
 {
+    struct deleted_series *d = deleted;
     for (size_t i = 0; i < count; i++) {
-        rollup_change_put_key(keys, series[i]->key);
+        if (!sql_earlier_changes_have_series(d->earlier, series[i]->key)) {
+            rollup_change_put_key(&d->keys, series[i]->key);
+        }
     }
 }
 
@@ -51,14 +61,18 @@ static bool delete_history(struct sql_execution *x, const struct sql_frozen_sele
         return true;
     }
     struct time_range times = sql_frozen_times(x, r, end);
-    struct buf keys = {0};
-    if (r->shape.has_tags) {
-        sql_frozen_visit_series(x, r, put_keys, &keys);
+    struct deleted_series d = {.earlier = sql_earlier_changes_open(x, r->table)};
+    bool lists_series = r->shape.has_tags || d.earlier != NULL;
+    if (lists_series) {
+        sql_frozen_visit_series(x, r, put_keys, &d);
     }
-    if (r->shape.has_tags ? keys.size > 0 : sql_frozen_holds_at(x, r, r->of_tags, 0)) {
-        remove_history(x, r->table, times, buf_bytes(&keys));
+    bool selects_any = lists_series ? d.keys.size > 0 : sql_frozen_holds_at(x, r, r->of_tags, 0);
+    if (selects_any && !sql_failed(x->context) &&
+        sql_transaction_await_open(x->transaction, x->context, r->table)) {
+        remove_history(x, r->table, times, buf_bytes(&d.keys));
     }
-    buf_deinit(&keys);
+    sql_earlier_changes_close(d.earlier);
+    buf_deinit(&d.keys);
     return !history_is_cut(x->view->version, r->table, times);
 }
 

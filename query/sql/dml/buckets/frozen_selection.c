@@ -9,8 +9,10 @@
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/executor/scan/target_windows.h"
+#include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/query/series_windows.h"
@@ -350,6 +352,13 @@ static bool has_frozen_bucket(const struct tsdb_view *v, const struct table *t,
     return false;
 }
 
+static bool may_lack_rows(const struct tsdb_view *v, struct table *t, const struct series *s)
+{
+    const struct scan_request all = {.table = t, .from = t->time_floor, .until = INT64_MAX};
+    struct series_span span = {0};
+    return !read_oldest(v, &all, s, &span) || span.row_count == 0;
+}
+
 struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_arena *a,
                                            const struct table *t,
                                            const struct series *const *series, size_t count)
@@ -358,14 +367,58 @@ struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_a
         return (struct sql_batch){0};
     }
     struct table *now = catalog_table_of_id(sql_view_catalog(x->view), t->id);
-    const struct scan_request all = {.table = now, .from = now->time_floor, .until = INT64_MAX};
     struct made_rows rows = {0};
     for (size_t i = 0; i < count; i++) {
-        struct series_span span = {0};
-        if ((!read_oldest(x->view, &all, series[i], &span) || span.row_count == 0) &&
-            has_frozen_bucket(x->view, t, series[i])) {
+        if (may_lack_rows(x->view, now, series[i]) && has_frozen_bucket(x->view, t, series[i])) {
             rows.series[rows.count++] = series[i];
         }
     }
-    return rows.count > 0 ? make_batch(a, x->view, all.table, &rows) : (struct sql_batch){0};
+    return rows.count > 0 ? make_batch(a, x->view, now, &rows) : (struct sql_batch){0};
+}
+
+static bool has_null_tag(struct sql_context *c, const struct table *t, struct bytes tags,
+                         size_t place)
+{
+    struct sql_arena a = {.context = c};
+    struct sql_datum *values = sql_new(&a, t->tag_count, sizeof *values);
+    sql_read_tags(&a, t, tags, values);
+    bool is_null = place >= t->tag_count || values[place].null;
+    sql_arena_deinit(&a);
+    return is_null;
+}
+
+static enum sql_rowless_nulls find_nulls(struct sql_context *c, const struct tsdb_view *v,
+                                         struct table *t, size_t place)
+{
+    enum sql_rowless_nulls found = SQL_NO_ROWLESS_NULLS;
+    bool was_paused = sql_guard_pause();
+    struct series_cursor *cursor = series_cursor_open(v, t, series_all());
+    for (const struct series *s; found != SQL_NULLS_IN_BUCKETS && sql_continue(c) &&
+                                 (s = series_cursor_next(cursor)) != NULL;) {
+        if (has_null_tag(c, t, series_tags(s, v->index), place) && may_lack_rows(v, t, s)) {
+            found = has_frozen_bucket(v, t, s) ? SQL_NULLS_IN_BUCKETS : SQL_NULLS_IN_EMPTY_SERIES;
+        }
+    }
+    struct err e;
+    if (series_cursor_close(cursor, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
+    sql_guard_resume(was_paused);
+    return found;
+}
+
+enum sql_rowless_nulls sql_find_rowless_nulls(struct sql_execution *x, const struct table *t,
+                                              const char *tag)
+{
+    struct tsdb_view *view = sql_transaction_own_view(x->transaction, x->context);
+    if (view == NULL) {
+        return SQL_NO_ROWLESS_NULLS;
+    }
+    enum sql_rowless_nulls found = SQL_NO_ROWLESS_NULLS;
+    struct table *now = catalog_table_of_id(sql_view_catalog(view), t->id);
+    if (SQL_CHECK(x->context, now != NULL)) {
+        found = find_nulls(x->context, view, now, table_find_tag(now, bytes_str(tag), 0));
+    }
+    sql_transaction_release(x->transaction, view);
+    return found;
 }

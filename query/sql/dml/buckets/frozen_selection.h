@@ -62,4 +62,11 @@ struct sql_batch sql_frozen_rowless_series(struct sql_execution *x, struct sql_a
                                            const struct table *t,
                                            const struct series *const *series, size_t count);
 
+enum sql_rowless_nulls { SQL_NO_ROWLESS_NULLS, SQL_NULLS_IN_EMPTY_SERIES, SQL_NULLS_IN_BUCKETS };
+
+/* Searches the series without rows for a null in a tag, which the table may still lack. It sees
+ * the transaction's own changes. */
+enum sql_rowless_nulls sql_find_rowless_nulls(struct sql_execution *x, const struct table *t,
+                                              const char *tag);
+
 #endif
