@@ -41,6 +41,17 @@ struct storage {
     struct err failure;
 };
 
+/* Rejects writes after a disk failure. A later write could be read back as if all earlier ones had
+ * succeeded. */
+MUST_CHECK enum err_code storage_refuse_failed(const struct storage *s, struct err *e);
+
+/* --- storage_logs.c --- */
+
+/* Opens the existing logs. A log exists once its segment range is durably recorded. */
+MUST_CHECK enum err_code storage_open_logs(struct storage *s, struct err *e);
+
+/* --- storage_open.c --- */
+
 MUST_CHECK enum err_code storage_make_dir(struct io *io, const char *dir, struct err *e);
 /* Creates the subdirectories that are missing. */
 MUST_CHECK enum err_code storage_make_dirs(struct storage *s, struct err *e);
