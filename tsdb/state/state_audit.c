@@ -13,14 +13,17 @@
 #include "tsdb/rollup/rollup_twins.h"
 #include "tsdb/rollup/rollup_words.h"
 #include "tsdb/series/series_limits.h"
+#include "tsdb/tsdb_repair.h"
 #include "tsdb/tsdb_series.h"
 
 struct audit {
+    struct tsdb *db;
     const struct tsdb_view *view;
     const struct catalog *catalog;
     struct rollup_engine *const *engines;
-    struct id_list ids; /* of all series and twins */
-    struct err failure; /* the first */
+    uint64_t cold_damage_count; /* of this thread, before the audit */
+    struct id_list ids;         /* of all series and twins */
+    struct err failure;         /* the first */
 };
 
 static void need(struct audit *a, bool holds, const char *name, const char *fault)
@@ -41,6 +44,41 @@ static bool are_distinct(struct id_list *l)
     return true;
 }
 
+/* --- failed reads --- */
+
+static bool has_cold_parts(const struct part_set *parts)
+{
+    for (unsigned i = 0; i < PART_GROUP_COUNT; i++) {
+        if (parts->counts[i] > parts->local_counts[i]) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* An error does not identify its part, so any cold or corrupt part explains the codes that such a
+ * part can cause. A read that fails in a local file has marked that part as corrupt. */
+static bool is_explained(const struct audit *a, enum err_code code)
+{
+    if (code == ERR_UNAVAILABLE) {
+        return has_cold_parts(a->view->version->parts);
+    }
+    struct tsdb_damage damage[TSDB_DAMAGE_MAX];
+    return (code == ERR_CORRUPT || code == ERR_IO || code == ERR_NOT_FOUND) &&
+           (tsdb_damaged(a->db, damage) > 0 || cold_wait_damage_count() > a->cold_damage_count);
+}
+
+/* Returns whether the cursor has seen all series. */
+static bool close_cursor(struct audit *a, struct series_cursor *c, const struct table *t)
+{
+    struct err e;
+    enum err_code code = series_cursor_close(c, ERR_OK, &e);
+    if (code != ERR_OK) {
+        need(a, is_explained(a, code), t->name, e.text);
+    }
+    return code == ERR_OK;
+}
+
 /* --- series --- */
 
 static void audit_series(struct audit *a, const struct table *t)
@@ -52,7 +90,7 @@ static void audit_series(struct audit *a, const struct table *t)
         id_list_add(&a->ids, s->id);
         id_list_add(&keys, hash128(s->key).low);
     }
-    if (series_cursor_close(all, ERR_OK, NULL) == ERR_OK) {
+    if (close_cursor(a, all, t)) {
         need(a, keys.count == series_set_total(t->series), t->name, "its series are miscounted");
     }
     need(a, are_distinct(&keys), t->name, "two series have the same key");
@@ -104,8 +142,15 @@ static void audit_buckets(struct audit *a, const struct bucket_sides *c, const s
 {
     struct err unread;
     for (int64_t last = 0; from < end && a->failure.code == ERR_OK; from = last + 1) {
-        if (rollup_compute_run(c->shown, s, from, end - 1, &last, &unread) != ERR_OK ||
-            rollup_compute_run(c->computed, s, from, last, &last, &unread) != ERR_OK) {
+        enum err_code code = rollup_compute_run(c->shown, s, from, end - 1, &last, &unread);
+        if (code == ERR_OK) {
+            code = rollup_compute_run(c->computed, s, from, last, &last, &unread);
+        }
+        if (code == ERR_INVALID && rollup_has_states(&c->view->declared.rollup)) {
+            continue; /* the view's query fails for the bucket that ends at 'last' */
+        }
+        if (code != ERR_OK) {
+            need(a, is_explained(a, code), c->view->name, unread.text);
             return;
         }
         int64_t start = find_difference(c);
@@ -144,7 +189,7 @@ static void audit_view(struct audit *a, const struct table *view)
             audit_buckets(a, &c, s, first, state->watermark);
         }
     }
-    if (series_cursor_close(all, ERR_OK, NULL) == ERR_OK) {
+    if (close_cursor(a, all, source)) {
         need(a, list_twins(a, view) == twin_count, view->name, "a twin has no series of its own");
     }
     rollup_compute_close(c.shown);
@@ -217,7 +262,11 @@ enum err_code state_audit(struct tsdb *db, struct rollup_engine *const *engines,
 {
     struct cold_wait before = cold_wait_set((struct cold_wait){.is_forbidden = true});
     struct tsdb_view *v = tsdb_view_pin(db);
-    struct audit a = {.view = v, .catalog = v->version->catalog, .engines = engines};
+    struct audit a = {.db = db,
+                      .view = v,
+                      .catalog = v->version->catalog,
+                      .engines = engines,
+                      .cold_damage_count = cold_wait_damage_count()};
     for (size_t i = 0; i < catalog_database_count(a.catalog); i++) {
         audit_database(&a, catalog_database(a.catalog, i));
     }

@@ -7,8 +7,9 @@
  *   - The levels of history are those that their table implies.
  *   - The counts behind quotas and limits equal a recount.
  *
- * It reads all rows beneath the views, but never waits for the object store. It skips the series and
- * buckets that it cannot read or compute. Apply lane only. */
+ * It reads all rows beneath the views, but never waits for the object store. It skips the
+ * series and buckets that a cold or corrupt part keeps it from reading, and each bucket for which
+ * the view's query fails. Any other failed read is a fault. Apply lane only. */
 #ifndef TIDEMARK_TSDB_STATE_STATE_AUDIT_H
 #define TIDEMARK_TSDB_STATE_STATE_AUDIT_H
 
