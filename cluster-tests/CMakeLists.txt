@@ -197,7 +197,8 @@ cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIME
 
 # All features together
 cluster_python_test(features features/features.py BUSY LONG SKIP_CODE ARGS --seeds 20 --jobs 2)
-cluster_python_test(features.paired features/features.py SKIP_CODE ARGS --seeds 1 --paired)
+cluster_python_test(features.paired features/features.py SKIP_CODE
+    ARGS --first 11 --seeds 1 --paired --meet "ended series" "cold parts")
 
 # Security
 cluster_c_test(cluster-tests.input security/input.c BUSY)

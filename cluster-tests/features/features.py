@@ -45,6 +45,8 @@ def parse_arguments():
     add("--shrink-seconds", type=float, default=120, help="for a failing script (120)")
     add("--print", action="store_true", help="print each script, with its requests")
     add("--all-pairs", action="store_true", help="fail if two features have never met")
+    add("--meet", nargs="+", default=[], choices=pairs.FEATURES, metavar="FEATURE",
+        help="fail unless one table has had all of these features")
     add("--off", action="append", default=[], choices=NAMES, metavar="FAULT",
         help="switch off this entry of known_faults.py")
     modes = parser.add_mutually_exclusive_group().add_argument
@@ -152,10 +154,12 @@ class Test:
                 print(f"To replay it: {self.replay_command(seed)}",
                       self.shrunk(played, finding, self.arguments.off, seed), sep="\n", flush=True)
             return
+        tables = [features for run in played.runs.values() for features in run.features.values()]
+        meetings = sum(features.issuperset(self.arguments.meet) for features in tables)
         self.totals += Totals(
-            collections.Counter(passed=1, steps=len(played.steps), short=played.is_cut_short),
-            collections.Counter(pairs.pairs_of(features for run in played.runs.values()
-                                               for features in run.features.values())),
+            collections.Counter(passed=1, steps=len(played.steps), short=played.is_cut_short,
+                                meetings=meetings),
+            collections.Counter(pairs.pairs_of(tables)),
             collections.Counter(set(played.met)))
         for name in sorted(played.met_alone & set(self.unproved)) if self.arguments.prove else ():
             played, finding = self.check(steps_of, [name], seed)
@@ -204,6 +208,9 @@ def main():
         return 1
     if arguments.all_pairs and (missing := pairs.missing(totals.pairs)):
         print(f"FAILED: these features have never met: {missing}")
+        return 1
+    if arguments.meet and not totals.counts["meetings"]:
+        print(f"FAILED: no table has had all of {arguments.meet}; choose another seed with --first")
         return 1
     return 0 if totals.counts["passed"] else 1
 
