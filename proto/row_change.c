@@ -63,6 +63,26 @@ static enum err_code refuse(struct err *e)
     return err_set(e, ERR_INVALID, "a row change of the transaction is malformed");
 }
 
+static bool has_new_rows(enum step_kind kind)
+{
+    switch (kind) {
+    case STEP_UPDATE_ROWS:
+        return true;
+    case STEP_WRITE:
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+    case STEP_REMOVE_ROWS:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+    case STEP_DEFINITION:
+    case STEP_CONTROL:
+    case STEP_RECALL:
+        break;
+    }
+    return false;
+}
+
 enum err_code row_change_read(const struct step *step, struct row_change *out, struct err *e)
 {
     CHECK(step_traits(step->kind)->form == STEP_FORM_ROWS);
@@ -76,7 +96,7 @@ enum err_code row_change_read(const struct step *step, struct row_change *out, s
         wire_to_uint32(PB_ROW_CHANGE_PRECISION, &out->precision),
     };
     bool is_read = WIRE_READ_STRICT(step->body, fields);
-    bool updates = step->kind == STEP_UPDATE_ROWS;
+    bool updates = has_new_rows(step->kind);
     return !is_read || out->old_rows.size == 0 || updates != (out->new_rows.size > 0) ? refuse(e)
                                                                                       : ERR_OK;
 }

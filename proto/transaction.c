@@ -22,14 +22,17 @@ const struct step_traits *step_traits(enum step_kind kind)
 
 struct command_object step_object(const struct step *step)
 {
-    static const uint32_t fields[][2] = {
-        [STEP_FORM_WRITE] = {PB_WRITE_REQUEST_DATABASE, PB_WRITE_REQUEST_TABLE},
-        [STEP_FORM_SERIES] = {PB_SERIES_CHANGE_DATABASE, PB_SERIES_CHANGE_TABLE},
-        [STEP_FORM_ROWS] = {PB_ROW_CHANGE_DATABASE, PB_ROW_CHANGE_TABLE},
-    };
-    enum step_form form = step_traits(step->kind)->form;
-    CHECK(form != STEP_FORM_OWN);
-    return command_read_object(step->body, fields[form][0], fields[form][1]);
+    switch (step_traits(step->kind)->form) {
+    case STEP_FORM_WRITE:
+        return command_read_object(step->body, PB_WRITE_REQUEST_DATABASE, PB_WRITE_REQUEST_TABLE);
+    case STEP_FORM_SERIES:
+        return command_read_object(step->body, PB_SERIES_CHANGE_DATABASE, PB_SERIES_CHANGE_TABLE);
+    case STEP_FORM_ROWS:
+        return command_read_object(step->body, PB_ROW_CHANGE_DATABASE, PB_ROW_CHANGE_TABLE);
+    case STEP_FORM_OWN:
+        break;
+    }
+    PANIC("step kind %d changes no rows", (int)step->kind);
 }
 
 /* The size is computed first, because wire_end() would move a large body. */
@@ -56,14 +59,34 @@ enum err_code transaction_next_step(struct cursor *transaction, struct step *out
     return err_set(e, ERR_INVALID, "a step of the transaction is malformed");
 }
 
+static bool fits_lone_write(enum step_kind kind)
+{
+    switch (kind) {
+    case STEP_WRITE:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+        return true;
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+    case STEP_DEFINITION:
+    case STEP_CONTROL:
+    case STEP_RECALL:
+        break;
+    }
+    return false;
+}
+
 struct bytes transaction_lone_write(struct bytes transaction)
 {
     struct bytes request = {0};
     size_t count = 0;
     for (struct cursor c = cursor_of(transaction); c.size > 0;) {
         struct step step;
-        if (transaction_next_step(&c, &step, NULL) != ERR_OK || step.kind >= STEP_DEFINITION ||
-            (step_changes_rows(step.kind) && (step.kind != STEP_WRITE || count++ > 0))) {
+        if (transaction_next_step(&c, &step, NULL) != ERR_OK || !fits_lone_write(step.kind) ||
+            (step.kind == STEP_WRITE && count++ > 0)) {
             return (struct bytes){0};
         }
         if (step.kind == STEP_WRITE) {

@@ -56,6 +56,9 @@ void logged_changes_read(struct logged_changes *l, uint64_t index, uint64_t term
     }
 }
 
+_Static_assert(COMMAND_KIND_COUNT == 35,
+               "has the new command a transaction id, or changes to print?");
+
 uint64_t logged_changes_id(const struct logged_changes *l)
 {
     struct cursor c = cursor_of(l->commands);
@@ -372,16 +375,29 @@ static void visit_steps(struct visit *v, struct bytes transaction)
     struct cursor c = cursor_of(transaction);
     struct step step;
     while (!v->stopped && c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
-        if (step_traits(step.kind)->form == STEP_FORM_ROWS) {
+        switch (step.kind) {
+        case STEP_UPDATE_ROWS:
+        case STEP_REMOVE_ROWS:
             visit_rows(v, &step);
-        } else if (step_traits(step.kind)->form == STEP_FORM_SERIES) {
+            break;
+        case STEP_DELETE:
+        case STEP_SET_TAGS:
             visit_series(v, &step);
-        } else if (step.kind == STEP_DEFINITION) {
+            break;
+        case STEP_DEFINITION:
             visit_definition(v, step.body);
-        } else if (step.kind == STEP_CONTROL) {
+            break;
+        case STEP_CONTROL:
             visit_control(v, step.body);
-        } else if (step.kind == STEP_RESERVATIONS) {
+            break;
+        case STEP_RESERVATIONS:
             visit_reservations(v, step.body);
+            break;
+        case STEP_WRITE:
+        case STEP_STAMP:
+        case STEP_BASIS:
+        case STEP_RECALL:
+            break;
         }
     }
 }

@@ -82,3 +82,29 @@ TEST(step_list, each_step_that_changes_rows_names_its_table)
         buf_deinit(&body);
     }
 }
+
+TEST(step_list, a_write_stays_lone_only_before_a_stamp_a_basis_or_reservations)
+{
+    for (size_t i = 0; i < sizeof released / sizeof released[0]; i++) {
+        enum step_kind kind = released[i].kind;
+        bool is_lone = kind == STEP_STAMP || kind == STEP_BASIS || kind == STEP_RESERVATIONS;
+        struct buf steps = {0};
+        test_context("kind %u", released[i].number);
+        transaction_put_step(&steps, &(struct step){STEP_WRITE, bytes_str("rows")});
+        transaction_put_step(&steps, &(struct step){kind, bytes_str("other")});
+        struct bytes request = transaction_lone_write(buf_bytes(&steps));
+        EXPECT(bytes_equal(request, bytes_str(is_lone ? "rows" : "")));
+        buf_deinit(&steps);
+    }
+}
+
+TEST(step_list, only_a_write_is_a_lone_write_by_itself)
+{
+    for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {
+        struct buf steps = {0};
+        test_context("kind %d", (int)kinds[i]);
+        transaction_put_step(&steps, &(struct step){kinds[i], bytes_str("body")});
+        EXPECT((transaction_lone_write(buf_bytes(&steps)).size > 0) == (kinds[i] == STEP_WRITE));
+        buf_deinit(&steps);
+    }
+}

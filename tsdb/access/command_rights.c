@@ -33,6 +33,11 @@ static const struct rule rules[COMMAND_KIND_COUNT] = {COMMAND_LIST(RULE)};
 #define STEP_RIGHTS(kind, number, version, form, action, rights, ...) [kind] = (rights),
 static const unsigned step_rights[] = {STEP_LIST(STEP_RIGHTS)};
 
+#define ASSERT_RIGHTS(kind, number, version, form, action, rights, ...)                            \
+    _Static_assert(((form) != STEP_FORM_OWN) == ((rights) != 0),                                   \
+                   #kind ": check_step() reads the rights of exactly the steps that change rows");
+STEP_LIST(ASSERT_RIGHTS)
+
 static enum err_code check_object(const struct access *a, struct actor actor, unsigned rights,
                                   struct command_object o, struct err *e)
 {

@@ -73,19 +73,30 @@ static enum space_use use_of_definition(const struct catalog *c, struct bytes bo
 /* For a step without an effect. */
 static enum space_use use_of_step(const struct catalog *c, const struct step *step)
 {
-    if (step->kind == STEP_DEFINITION) {
+    switch (step->kind) {
+    case STEP_DEFINITION:
         return use_of_definition(c, step->body);
-    }
-    if (step->kind == STEP_RESERVATIONS) {
+    case STEP_RESERVATIONS:
         return SPACE_USE_DELETES;
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_CONTROL:
+        return SPACE_USE_DROPS;
+    case STEP_WRITE:
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+    case STEP_RECALL:
+        break;
     }
-    bool drops = step->kind == STEP_STAMP || step->kind == STEP_BASIS || step->kind == STEP_CONTROL;
-    return drops ? SPACE_USE_DROPS : SPACE_USE_GROWS;
+    return SPACE_USE_GROWS;
 }
 
 /* For a command without an effect. */
 static enum space_use use_of_command(const struct command *command)
 {
+    _Static_assert(COMMAND_KIND_COUNT == 35, "may the new command run on a full disk?");
     enum command_kind kind = command->kind;
     if (kind == COMMAND_TABLE_CONTROL) {
         return use_of_control(command->body);

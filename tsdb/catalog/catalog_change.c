@@ -291,6 +291,7 @@ enum err_code catalog_alter_table(struct catalog *c, struct bytes request, struc
 enum err_code catalog_change(struct catalog *c, const struct command *command, uint64_t index,
                              struct catalog **out, struct err *e)
 {
+    _Static_assert(COMMAND_KIND_COUNT == 35, "does the new command change the catalog?");
     switch ((int)command->kind) {
     case COMMAND_CREATE_DATABASE:
         return catalog_create_database(c, command->body, out, e);

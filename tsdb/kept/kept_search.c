@@ -321,6 +321,7 @@ static void search_command(struct search *s, const struct command *command)
 
 static bool may_lose_definitions(enum command_kind kind)
 {
+    _Static_assert(COMMAND_KIND_COUNT == 35, "can the new command drop a table, column or level?");
     return kind == COMMAND_DROP_DATABASE || kind == COMMAND_DROP_TABLE ||
            kind == COMMAND_ALTER_TABLE || kind == COMMAND_KEEP_HISTORY;
 }

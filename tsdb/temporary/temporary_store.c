@@ -5,9 +5,9 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/row_change.h"
 #include "tsdb/catalog/table_exchange.h"
 #include "tsdb/catalog/temporary_catalog.h"
+#include "tsdb/effect/effect_reader.h"
 #include "tsdb/transaction/transaction_size.h"
 
 enum {
@@ -186,18 +186,26 @@ void temporary_store_change(struct temporary_store *s, const struct table *table
     struct catalog *catalog = catalog_ref(temporary_store_catalog(s));
     struct record *r = append(h, catalog, table, step);
     r->catalog = catalog;
-    if (step->kind == STEP_WRITE) {
-        return;
-    }
-    struct series_change range = {0};
-    struct row_change rows = {0};
-    bool is_read = (step->kind == STEP_DELETE &&
-                    transaction_read_change(step->body, &range, NULL) == ERR_OK) ||
-                   (step->kind == STEP_REMOVE_ROWS && row_change_read(step, &rows, NULL) == ERR_OK);
+    const struct logged_effect x = logged_effect_of_step(step);
     size_t row_size = r->totals.size / (r->totals.row_count + 1); /* average bytes per row */
-    r->totals.garbage_size += size_of_step(h, h->count - 1) +
-                              (is_read ? (range.row_count + rows.row_count) * row_size : 0);
-    if (is_read && range.all_series && range.first == INT64_MIN && range.last == INT64_MAX) {
+    switch (x.kind) {
+    case EFFECT_INSERT:
+        return;
+    case EFFECT_DELETE_RANGE:
+    case EFFECT_REMOVE:
+        r->totals.garbage_size += x.old_count * row_size;
+        break;
+    case EFFECT_UPDATE:
+    case EFFECT_RETAG:
+    case EFFECT_BUCKETS:
+    case EFFECT_REFRESH:
+    case EFFECT_RECALL:
+    case EFFECT_NONE:
+        break;
+    }
+    r->totals.garbage_size += size_of_step(h, h->count - 1);
+    if (x.kind == EFFECT_DELETE_RANGE && x.series == SERIES_OF_TABLE &&
+        x.times.first == INT64_MIN && x.times.last == INT64_MAX) {
         note_clearing(h, table->id);
     }
 }

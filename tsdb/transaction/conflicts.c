@@ -210,8 +210,8 @@ static enum err_code check_batch(struct search *s, const struct write_batch *w, 
     return code;
 }
 
-static enum err_code check_key(struct search *s, const struct series_step *change,
-                               enum step_kind kind, struct bytes key, int64_t last, struct err *e)
+static enum err_code check_key(struct search *s, const struct series_step *change, struct bytes key,
+                               int64_t last, struct err *e)
 {
     struct hidden range = {0, change->first, last};
     struct target x;
@@ -220,7 +220,7 @@ static enum err_code check_key(struct search *s, const struct series_step *chang
         return code;
     }
     x.times = (struct hidden_list){&range, 1};
-    if (kind == STEP_DELETE) {
+    if (change->deletes) {
         return check_rows(s, &x, e);
     }
     return has_new_tags(s, &x) ? conflict(s, change->table, "the tags of the same series", e)
@@ -305,7 +305,7 @@ static enum err_code check_all_series(struct search *s, const struct series_step
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
         const struct series *series = series_in_memory(set, active, i);
         if (covers(change, series->id)) {
-            code = check_key(s, change, STEP_DELETE, series->key, change->last, e);
+            code = check_key(s, change, series->key, change->last, e);
         }
     }
     for (size_t i = 0; ended != NULL && i < ended->count && code == ERR_OK; i++) {
@@ -334,12 +334,12 @@ static enum err_code check_series(struct search *s, const struct step *step, str
     if (code == ERR_OK && change.all_series && !truncates) {
         code = check_all_series(s, &change, e);
     } else if (code == ERR_OK && change.ids.run_count > 0) {
-        code = step->kind == STEP_DELETE ? check_all_series(s, &change, e)
-                                         : check_any_tags(s, change.table, e);
+        code =
+            change.deletes ? check_all_series(s, &change, e) : check_any_tags(s, change.table, e);
     }
     size_t count = change.all_series ? 0 : change.key_count;
     for (size_t i = 0; i < count && code == ERR_OK; i++) {
-        code = check_key(s, &change, step->kind, change.keys[i], change.lasts[i], e);
+        code = check_key(s, &change, change.keys[i], change.lasts[i], e);
     }
     series_step_deinit(&change);
     return code;

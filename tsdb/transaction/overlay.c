@@ -422,10 +422,10 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
     if (code != ERR_OK) {
         return code;
     }
-    if (step->kind == STEP_DELETE) {
+    if (change.deletes) {
         note_change(o, change.table);
     }
-    if (step->kind == STEP_SET_TAGS) {
+    if (!change.deletes) {
         change_tags(o, &change);
     } else if (change.ids.run_count > 0) {
         struct tombstones *before = o->version.tombstones;

@@ -47,10 +47,10 @@ enum err_code row_step_read(struct row_step *s, const struct catalog *catalog,
 {
     struct row_change change;
     struct bytes request = {0};
-    s->updates = step->kind == STEP_UPDATE_ROWS;
     s->old.after_gaps = after_gaps;
     s->new.after_gaps = after_gaps;
     enum err_code code = row_change_read(step, &change, e);
+    s->updates = change.new_rows.size > 0;
     if (code == ERR_OK) {
         code = row_change_unpack(change.old_rows, (struct bytes){0}, &s->old_request, &request, e);
     }

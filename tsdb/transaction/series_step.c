@@ -46,11 +46,31 @@ static void read_keys(struct series_step *s, struct bytes body, const struct ser
     mem_free(named);
 }
 
+static bool is_delete(enum step_kind kind)
+{
+    switch (kind) {
+    case STEP_DELETE:
+        return true;
+    case STEP_SET_TAGS:
+        return false;
+    case STEP_WRITE:
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+    case STEP_DEFINITION:
+    case STEP_CONTROL:
+    case STEP_RECALL:
+        break;
+    }
+    PANIC("step kind %d is neither a range delete nor a tag change", (int)kind);
+}
+
 enum err_code series_step_init(struct series_step *s, const struct catalog *catalog,
                                const struct step *step, bool after_gaps, struct err *e)
 {
-    CHECK(step_traits(step->kind)->form == STEP_FORM_SERIES);
-    *s = (struct series_step){0};
+    *s = (struct series_step){.deletes = is_delete(step->kind)};
     struct series_change change;
     enum err_code code = transaction_read_change(step->body, &change, e);
     if (code == ERR_OK) {
@@ -67,7 +87,7 @@ enum err_code series_step_init(struct series_step *s, const struct catalog *cata
                    ? cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_5,
                                             "a change by series ids")
                    : id_selection_init(&s->ids, s->table, change.ids, e);
-    } else if (code == ERR_OK && step->kind == STEP_SET_TAGS) {
+    } else if (code == ERR_OK && !s->deletes) {
         code = change.all_series
                    ? err_set(e, ERR_INVALID, "a tag change must name its series")
                    : tag_values_init(&s->values, s->table, step->body, PB_SERIES_CHANGE_VALUES, e);

@@ -14,6 +14,7 @@
 
 struct series_step {
     struct table *table;
+    bool deletes; /* false: it changes tags */
     bool all_series;
     struct bytes *keys; /* series keys, sorted and distinct */
     int64_t *lasts;     /* delete only: last deleted time for each key */

@@ -159,6 +159,27 @@ static enum err_code read_step(const struct step_walk *w, struct cursor *steps, 
                : code;
 }
 
+static enum err_code change_catalog(struct step_walk *w, const struct step *step, struct err *e)
+{
+    switch (step->kind) {
+    case STEP_DEFINITION:
+        return define(w, step->body, e);
+    case STEP_CONTROL:
+        return control(w, step->body, e);
+    case STEP_WRITE:
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+    case STEP_RECALL:
+        break;
+    }
+    return ERR_OK;
+}
+
 enum err_code step_walk_next(struct step_walk *w, struct cursor *steps, struct step *out,
                              struct err *e)
 {
@@ -173,10 +194,7 @@ enum err_code step_walk_next(struct step_walk *w, struct cursor *steps, struct s
             code = err_set(e, ERR_INVALID, "a basis precedes a step that changes no rows");
         }
     }
-    if (code == ERR_OK && out->kind == STEP_DEFINITION) {
-        return define(w, out->body, e);
-    }
-    return code == ERR_OK && out->kind == STEP_CONTROL ? control(w, out->body, e) : code;
+    return code == ERR_OK ? change_catalog(w, out, e) : code;
 }
 
 enum err_code step_walk_admit(const struct step_walk *w, const struct table *t, struct err *e)

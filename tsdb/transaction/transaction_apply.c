@@ -277,7 +277,7 @@ static void apply_series(struct progress *p, const struct step *step)
     enum err_code code =
         series_step_init(&change, db->versions.current->catalog, step, p->survey->after_gaps, NULL);
     CHECK(code == ERR_OK);
-    if (step->kind == STEP_DELETE) {
+    if (change.deletes) {
         apply_delete(p, &change);
     } else if (change.ids.run_count > 0) {
         tag_change_apply_ids(&p->context, change.table, &change.ids);

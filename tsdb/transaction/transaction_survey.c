@@ -205,8 +205,8 @@ static enum err_code add_table_delete(struct transaction_survey *s,
     return ERR_OK;
 }
 
-static enum err_code survey_ids(struct transaction_survey *s, enum step_kind kind,
-                                const struct series_step *change, struct err *e)
+static enum err_code survey_ids(struct transaction_survey *s, const struct series_step *change,
+                                struct err *e)
 {
     bool may_have_shifted = s->db != NULL && s->after_gaps && /* rule Y11 */
                             !ended_is_weakened(s->db->weaken, ENDED_WEAKEN_DIGESTS);
@@ -217,7 +217,7 @@ static enum err_code survey_ids(struct transaction_survey *s, enum step_kind kin
     if (code != ERR_OK) {
         return code;
     }
-    if (kind == STEP_DELETE) {
+    if (change->deletes) {
         return add_table_delete(s, change, e);
     }
     /* The manifest holds the change, and the leader keeps an eighth of its limit free. */
@@ -240,8 +240,8 @@ static enum err_code survey_series_change(struct transaction_survey *s, const st
     }
     code = step_walk_admit(&s->walk, change.table, e);
     if (change.ids.run_count > 0) {
-        code = code == ERR_OK ? survey_ids(s, step->kind, &change, e) : code;
-    } else if (step->kind == STEP_SET_TAGS) {
+        code = code == ERR_OK ? survey_ids(s, &change, e) : code;
+    } else if (!change.deletes) {
         s->series_size += change.key_count * tag_values_size(&change.values);
     } else if (change.all_series) {
         if (code == ERR_OK) {
@@ -250,7 +250,7 @@ static enum err_code survey_series_change(struct transaction_survey *s, const st
     } else {
         s->tombstone_count += change.key_count;
     }
-    if (step->kind == STEP_DELETE && has_stored(s)) {
+    if (change.deletes && has_stored(s)) {
         struct row_tombstones_draft draft = {0};
         series_step_draft(&change, resolve, s, &draft);
         add_later_tombstones(s, &draft);

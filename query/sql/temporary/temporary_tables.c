@@ -163,6 +163,26 @@ bool sql_temporary_fail_dropped(struct sql_context *c, const struct table *relat
                     table_traits(relation)->noun, relation->name);
 }
 
+static bool stores_rows(enum step_kind kind)
+{
+    switch (kind) {
+    case STEP_WRITE:
+    case STEP_UPDATE_ROWS:
+        return true;
+    case STEP_DELETE:
+    case STEP_SET_TAGS:
+    case STEP_REMOVE_ROWS:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+    case STEP_DEFINITION:
+    case STEP_CONTROL:
+    case STEP_RECALL:
+        break;
+    }
+    return false;
+}
+
 /* The table may be gone: a statement that commits in batches outlives a table with ON COMMIT
  * DROP. */
 bool sql_temporary_change(struct sql_transaction *t, struct sql_context *c,
@@ -173,7 +193,7 @@ bool sql_temporary_change(struct sql_transaction *t, struct sql_context *c,
         return sql_temporary_fail_dropped(c, table);
     }
     temporary_store_change(s, table, step);
-    return admit(t, c, step->kind == STEP_WRITE || step->kind == STEP_UPDATE_ROWS);
+    return admit(t, c, stores_rows(step->kind));
 }
 
 struct sql_own_counter *sql_temporary_counter(const struct sql_transaction *t, uint64_t id)

@@ -326,6 +326,27 @@ bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
                : sql_transaction_add_step(t, c, table, STEP_WRITE, request);
 }
 
+/* Whether the step counts toward TRANSACTION_DELETES_MAX. */
+static bool is_table_delete(enum step_kind kind, const struct series_change *change)
+{
+    switch (kind) {
+    case STEP_DELETE:
+        return change->all_series || change->ids.size > 0;
+    case STEP_WRITE:
+    case STEP_SET_TAGS:
+    case STEP_UPDATE_ROWS:
+    case STEP_REMOVE_ROWS:
+    case STEP_STAMP:
+    case STEP_BASIS:
+    case STEP_RESERVATIONS:
+    case STEP_DEFINITION:
+    case STEP_CONTROL:
+    case STEP_RECALL:
+        break;
+    }
+    return false;
+}
+
 bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
                             const struct table *table, enum step_kind kind,
                             struct series_change change, struct buf *body)
@@ -334,8 +355,7 @@ bool sql_transaction_change(struct sql_transaction *t, struct sql_context *c,
     change.table = bytes_str(table->name);
     change.table_id = has_final_id(t, table) ? table->id : 0;
     transaction_put_change(body, &change);
-    if ((change.all_series || (kind == STEP_DELETE && change.ids.size > 0)) &&
-        t->now.delete_count++ == TRANSACTION_DELETES_MAX) {
+    if (is_table_delete(kind, &change) && t->now.delete_count++ == TRANSACTION_DELETES_MAX) {
         sql_fail(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,
                  "one transaction may delete from all series at most %d times",
                  TRANSACTION_DELETES_MAX);
