@@ -176,6 +176,7 @@ static void reduce_rows(const struct influxql_select *s, const struct leaf *leaf
         sql_list_add(a, &read.values, influxql_arg(call, i)); /* the tags of top() and bottom() */
     }
     read.selector = call;
+    read.plan = s->plan;
     struct influxql_sink reducer =
         influxql_reducer_open(s->run, &(struct influxql_reduction){
                                           .plan = s->plan,

@@ -264,6 +264,37 @@ static const char *direction_of(const struct influxql_read *read)
     return read->descends ? " DESC" : "";
 }
 
+static bool is_at_an_end(const struct influxql_expr *call)
+{
+    return call->function->id == INFLUXQL_FIRST || call->function->id == INFLUXQL_LAST;
+}
+
+static const char *fixed_bucket_sql(struct sql_arena *a, const struct influxql_measurement *m,
+                                    struct bucket_scale scale, const char *time)
+{
+    char origin[UTC_TEXT_SIZE];
+    return sql_printf(a, "time_bucket(INTERVAL '%" PRId64 " ns', %s, '%s'::%s(9))", scale.width,
+                      time, utc_text_print(scale.origin, 9, origin),
+                      m->time->sql_type == SQL_TIMESTAMP ? "timestamp" : "timestamptz");
+}
+
+static const char *bucket_sql(struct sql_arena *a, const struct influxql_measurement *m,
+                              const struct influxql_plan *plan, const char *time)
+{
+    int64_t width = (int64_t)plan->bucket.width;
+    if (plan->zone == NULL) {
+        return fixed_bucket_sql(a, m, (struct bucket_scale){width, (int64_t)plan->bucket.origin},
+                                time);
+    }
+    char origin[UTC_TEXT_SIZE];
+    int64_t utc = (int64_t)sql_to_utc(plan->bucket.zone, plan->bucket.origin);
+    struct buf text = {0};
+    buf_printf(&text, "time_bucket(INTERVAL '%" PRId64 " ns', %s, ", width, time);
+    quote_put(&text, bytes_str(plan->zone), '\'', '\'');
+    buf_printf(&text, ", '%s'::timestamptz(9))", utc_text_print(utc, 9, origin));
+    return sql_keep_buf(a, &text);
+}
+
 /* --- rows --- */
 
 /* Returns a SQL condition that rejects rows in which all required fields are null, or NULL if no
@@ -313,39 +344,93 @@ static bool selects_from_history(const struct query *q)
     }
     enum influxql_function_id id = read->selector->function->id;
     bool can = id == INFLUXQL_MIN || id == INFLUXQL_MAX ||
-               ((id == INFLUXQL_FIRST || id == INFLUXQL_LAST) &&
-                q->measurement->time->sql_type == SQL_TIMESTAMPTZ);
+               (is_at_an_end(read->selector) && q->measurement->time->sql_type == SQL_TIMESTAMPTZ);
     for (uint32_t i = 1; i < read->values.count; i++) {
         can &= q->outputs[i].is_tag || q->outputs[i].column == 0;
     }
     return can;
 }
 
-/* Reads the selected value of each frozen bucket, and the rows after them. */
-static void read_with_history(struct query *q, const struct influxql_history *h, const char *where)
+/* Returns a query for the selector's value in each group of the read's tags and of 'keys', which
+ * may be empty. Its select list has 'time', the items of the read, and then 'more'. */
+static const char *groups_sql(const struct query *q, const char *time, const char *more,
+                              const char *where, const char *keys)
 {
     struct sql_arena *a = q->run->arena;
     const struct influxql_measurement *m = q->measurement;
-    const char *time = m->time->sql;
-    char boundary[UTC_TEXT_SIZE];
     size_t value = q->outputs[0].column;
-    const char *type = m->time->sql_type == SQL_TIMESTAMP ? "timestamp" : "timestamptz";
-    const char *bucket = sql_printf(a, "time_bucket(INTERVAL '%" PRId64 " ns', %s, '%s'::%s(9))",
-                                    h->width, time, utc_text_print(h->boundary, 9, boundary), type);
     const char *selected =
         aggregate_sql(a, column_of(m, q->read->values.items[0]), q->read->selector->function);
     struct buf text = {0};
-    buf_printf(&text, "SELECT %s", bucket);
+    buf_printf(&text, "SELECT %s AS \" 1\"", time);
     for (uint32_t i = 1; i < q->items.count; i++) {
-        buf_printf(&text, ", %s", i == value ? selected : sql_name_at(q->items, i));
+        buf_printf(&text, ", %s AS \" %u\"", i == value ? selected : sql_name_at(q->items, i),
+                   i + 1);
     }
-    buf_printf(&text, " FROM %s WHERE %s AND %s < '%s' GROUP BY 1", m->sql, where, time, boundary);
+    const char *separator = keys[0] != '\0' ? ", " : " GROUP BY ";
+    buf_printf(&text, "%s FROM %s WHERE %s%s%s", more, m->sql, where,
+               keys[0] != '\0' ? " GROUP BY " : "", keys);
     for (uint32_t i = 1; i < q->items.count; i++) {
         if (i != value) {
-            buf_printf(&text, ", %u", i + 1);
+            buf_printf(&text, "%s%u", separator, i + 1);
+            separator = ", ";
         }
     }
-    buf_printf(&text, " UNION ALL SELECT ");
+    return sql_keep_buf(a, &text);
+}
+
+/* History has the times of first() and last(), which decide between the series. A point that lies
+ * after the interval in which its stored bucket counts loses its time, so SQL ranks the series. */
+static const char *ends_sql(const struct query *q, const char *where)
+{
+    struct sql_arena *a = q->run->arena;
+    const struct influxql_measurement *m = q->measurement;
+    const struct influxql_plan *plan = q->read->plan;
+    bool is_first = q->read->selector->function->id == INFLUXQL_FIRST;
+    const char *end = sql_printf(a, "%s(%s)", is_first ? "min" : "max", m->time->sql);
+    if (plan->bucket.width == 0) {
+        return groups_sql(q, end, "",
+                          sql_printf(a, "%s AND %s >= '-infinity'", where, m->time->sql), "");
+    }
+    const char *interval = bucket_sql(a, m, plan, m->time->sql);
+    const char *groups =
+        groups_sql(q, end, sql_printf(a, ", %s AS start", interval), where, interval);
+    const char *own_interval = bucket_sql(a, m, plan, "\" 1\"");
+    struct buf text = {0};
+    buf_printf(&text, "SELECT CASE WHEN %s = start THEN \" 1\" ELSE start END", own_interval);
+    for (uint32_t i = 1; i < q->items.count; i++) {
+        buf_printf(&text, ", \" %u\"", i + 1);
+    }
+    buf_printf(&text, " FROM (SELECT *, rank() OVER (PARTITION BY start");
+    for (size_t i = 1; i <= q->key_count; i++) {
+        buf_printf(&text, ", \" %zu\"", i + 1);
+    }
+    buf_printf(&text, " ORDER BY \" 1\"%s) AS n FROM (%s) ends) ranked WHERE n = 1",
+               is_first ? "" : " DESC", groups);
+    return sql_keep_buf(a, &text);
+}
+
+/* History lacks the times of min() and max(), so each has the start of its stored bucket. */
+static const char *extremes_sql(const struct query *q, const struct influxql_history *h,
+                                const char *where)
+{
+    const struct influxql_measurement *m = q->measurement;
+    const struct bucket_scale scale = {h->width, h->boundary};
+    return groups_sql(q, fixed_bucket_sql(q->run->arena, m, scale, m->time->sql), "", where, "1");
+}
+
+/* Reads the selector's candidates from the history, and the rows after it. */
+static void read_with_history(struct query *q, const struct influxql_history *h, const char *where)
+{
+    const struct influxql_measurement *m = q->measurement;
+    const char *time = m->time->sql;
+    char boundary[UTC_TEXT_SIZE];
+    const char *expired = sql_printf(q->run->arena, "%s AND %s < '%s'", where, time,
+                                     utc_text_print(h->boundary, 9, boundary));
+    struct buf text = {0};
+    buf_printf(&text, "%s UNION ALL SELECT ",
+               is_at_an_end(q->read->selector) ? ends_sql(q, expired)
+                                               : extremes_sql(q, h, expired));
     print_items(q, 0, q->items.count, &text);
     buf_printf(&text, " FROM %s WHERE %s AND %s >= '%s'", m->sql, where, time, boundary);
     print_keys(q, " ORDER BY ", true, direction_of(q->read), &text);
@@ -402,11 +487,6 @@ void influxql_table_read(struct influxql_run *run, const struct influxql_measure
 
 /* --- aggregates --- */
 
-static bool is_at_an_end(const struct influxql_expr *call)
-{
-    return call->function->id == INFLUXQL_FIRST || call->function->id == INFLUXQL_LAST;
-}
-
 bool influxql_table_can_aggregate(struct influxql_run *run, const struct influxql_measurement *m,
                                   const struct influxql_plan *plan,
                                   const struct influxql_expr *call)
@@ -456,24 +536,6 @@ static const char *aggregate_sql(struct sql_arena *a, const struct influxql_colu
     return converted(a, column, sql_printf(a, "%s(%s)", f->name, name));
 }
 
-static const char *bucket_sql(struct sql_arena *a, const struct influxql_measurement *m,
-                              const struct influxql_plan *plan)
-{
-    char origin[UTC_TEXT_SIZE];
-    struct buf text = {0};
-    buf_printf(&text, "time_bucket(INTERVAL '%" PRId64 " ns', %s, ", (int64_t)plan->bucket.width,
-               m->time->sql);
-    if (plan->zone == NULL) {
-        buf_printf(&text, "'%s'::%s(9))", utc_text_print((int64_t)plan->bucket.origin, 9, origin),
-                   m->time->sql_type == SQL_TIMESTAMP ? "timestamp" : "timestamptz");
-    } else {
-        int64_t utc = (int64_t)sql_to_utc(plan->bucket.zone, plan->bucket.origin);
-        quote_put(&text, bytes_str(plan->zone), '\'', '\'');
-        buf_printf(&text, ", '%s'::timestamptz(9))", utc_text_print(utc, 9, origin));
-    }
-    return sql_keep_buf(a, &text);
-}
-
 struct replaced_settings {
     struct sql_context *context;
     const struct sql_settings *original;
@@ -509,7 +571,7 @@ void influxql_table_aggregate(struct influxql_run *run, const struct influxql_me
     struct query q = {.run = run, .measurement = m, .read = read, .sink = sink};
     const struct influxql_expr *first = read->values.items[0];
     bool has_buckets = plan->bucket.width > 0;
-    const char *time = has_buckets ? bucket_sql(a, m, plan) : "0::int8";
+    const char *time = has_buckets ? bucket_sql(a, m, plan, m->time->sql) : "0::int8";
     const char *required = "";
     if (!has_buckets && influxql_plan_selects_points(plan) && is_at_an_end(first)) {
         time = sql_printf(a, "%s(%s)", first->function->id == INFLUXQL_FIRST ? "min" : "max",

@@ -25,8 +25,9 @@ struct influxql_read {
     uint32_t required_count;
     uint64_t limit; /* rows needed per series, beyond which rows may be omitted; 0: no limit */
     /* The call that gets the rows, or NULL. For min(), max(), first() and last() with no other
-     * values than tags, each frozen bucket of the history gives one row, at its start. */
+     * values than tags, the history gives the rows among which the call chooses. */
     const struct influxql_expr *selector;
+    const struct influxql_plan *plan; /* has the intervals of 'selector' */
 };
 
 void influxql_table_read(struct influxql_run *run, const struct influxql_measurement *m,

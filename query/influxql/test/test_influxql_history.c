@@ -52,6 +52,21 @@ TEST(influxql_history, fill_invents_no_zero_within_a_frozen_bucket)
     session_fixture_close(&f);
 }
 
+TEST(influxql_history, first_and_last_beside_a_tag_choose_the_series_by_time)
+{
+    struct session_fixture f;
+    open_expired(
+        &f, "INSERT INTO cpu VALUES (to_timestamp(40), 'b', 90), (to_timestamp(55), 'b', NULL)");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT first(f), host FROM cpu", "cpu,,10,2,a\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT last(f), host FROM cpu WHERE time < 1m", "cpu,,50,4,a\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT last(f), host FROM cpu", "cpu,,1704164000,1,a\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT first(f), host FROM cpu" TWO_MINUTES, "cpu,,0,2,a\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT last(f), host FROM cpu" TWO_MINUTES, "cpu,,0,4,a\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT last(f), host FROM cpu" TWO_MINUTES ", host",
+                        "cpu,host=b,0,90,b\n");
+    session_fixture_close(&f);
+}
+
 TEST(influxql_history, a_nan_costs_only_its_bucket)
 {
     struct session_fixture f;
