@@ -100,6 +100,20 @@ class Results(AlertCase):
         self.message("spread", "resolved", id="a")
         self.shown("SHOW RULES", state="ok")
 
+    def test_an_alert_resolves_although_its_range_cuts_a_bucket_of_history(self):
+        self.start()
+        self.sql("CREATE TABLE u (ts timestamptz PRIMARY KEY, v float8);"
+                 "ALTER TABLE u KEEP ROWS FOR 100y, 1h FOREVER")
+        self.sql("INSERT INTO u VALUES ('2025-01-01 10:05', 1), ('2025-01-01 11:05', 1)")
+        self.sql("SELECT drop_chunks('u', timestamptz '2025-01-02')")
+        self.sql("CREATE ALERT low EVERY 100ms NOTIFY chat AS SELECT max(v) AS value FROM u "
+                 "WHERE ts > '2025-01-01 10:01' HAVING max(v) < 5")
+        self.assertIn("may be inexact", self.notices)
+        self.message("low")
+        self.sql("INSERT INTO u VALUES (now(), 9)")
+        self.message("low", "resolved")
+        self.shown("SHOW RULES", state="ok")
+
     def test_a_promql_alert_does_not_resolve_because_its_samples_have_expired(self):
         self.start()
         hour = (int(time.time()) // 3600 - 72) * 3600

@@ -53,8 +53,6 @@ FAULTS = [
           "history does not answer", {"distinct"}),
     Fault("scaled", "tools 6", "sum(v * 2) reads no history.",
           "history does not answer", {"scaled"}),
-    Fault("cut-bucket", "wrong 8", "A query that cuts a stored bucket seems exact.",
-          "a wrong answer", {"cuts a bucket", "each bucket counts at its start"}),
     Fault("cut-bucket-promql", "wrong 8", "The same in PromQL.",
           "a wrong answer", {"cuts a bucket", "via PromQL"}),
     Fault("subquery", "wrong 8", "A subquery of PromQL sees two samples of a bucket in silence.",

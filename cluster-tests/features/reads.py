@@ -168,6 +168,10 @@ class Query(Step):
         if "leaves out the expired rows" in reply.warnings[0] and not (
                 has_stored_rows or "RunRule" in run.facts):
             run.report("a wrong answer", f"{reply.rows} is not that of the stored rows", "warned")
+        # A cut has its own warning, which excuses only the times at which the rows count.
+        if self.via != "PromQL" and all("may be inexact" in text for text in reply.warnings) and (
+                not run.facts & {"each bucket counts at its start", "history lacks stored rows"}):
+            run.report("a wrong answer", f"{reply.rows} is not that of whole buckets", "warned")
         needed = {table.columns[self.column].lineage} if self.column else set()
         needed |= {"job"} if self.by_job or self.where.job else set()
         if not (self.form in MAY_NEED_ROWS or "cuts a bucket" in run.facts

@@ -39,6 +39,7 @@ BUCKETS = ["time_bucket('10 minutes', @)", "time_bucket('1 hour', @)", "time_buc
            "time_bucket('90 minutes', @)", "time_bucket('1 day', @, 'Asia/Kolkata'::text)",
            "time_bucket('1 second', @)", "date_trunc('month', @)", "@::date",
            "floor(extract(epoch FROM @) / 7200)"]
+INEXACT = "may be inexact"
 EVIDENCE = ["answers from history", "answers from several levels", "warnings of history",
             "rows that became history"]
 
@@ -56,7 +57,8 @@ def ask_with_notices(run, text):
 
 
 def spans_in(notices):
-    return [(width, datetime.datetime.fromisoformat(end)) for _, text in notices
+    return [(width, datetime.datetime.fromisoformat(end))
+            for severity, text in notices if severity == "NOTICE"
             for width, end in re.findall(r"(\d+[smhd]) before (\S+Z)", text)]
 
 
@@ -220,7 +222,8 @@ class Compare:
     def play(self, run):
         run.succeed(run.own, f"SET push_down = {self.push_down}")
         found, notices = ask_with_notices(run, self.on_table())
-        warns = any(severity == "WARNING" for severity, _ in notices)
+        cuts = any(INEXACT in text for _, text in notices)
+        warns = any(severity == "WARNING" and INEXACT not in text for severity, text in notices)
         if self.needs_rows:
             expected = run.succeed(run.oracle.connection, self.on_table(postgres=True))
         elif warns:
@@ -228,7 +231,7 @@ class Compare:
         else:
             expected = self.of_copy(run, spans_of(run, self.table))
         run.expect_same("another answer across the boundary", found, expected)
-        if not (warns if self.needs_rows else spans_in(notices)):
+        if not (warns if self.needs_rows else cuts):
             run.expect_same("a silent difference from the copy", found, self.of_copy(run, []))
         run.outcomes["warnings of history"] += warns
         run.outcomes["answers from history"] += bool(found.rows and spans_in(notices))

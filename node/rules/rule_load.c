@@ -33,6 +33,8 @@ bool rule_load_try(struct sql_execution *x, struct rule_query *q, struct tsdb_vi
                  shortfall);
     } else if (shortfall[0] != '\0') {
         WARN(x, "rule \"%s\": %s", r->name, shortfall);
+    } else if (q->inexactness[0] != '\0') {
+        WARN(x, "rule \"%s\": %s", r->name, q->inexactness);
     }
     return ok;
 }

@@ -308,6 +308,8 @@ bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
     for (const struct sql_remark *r = NULL; (r = sql_remark_take(&v.context)) != NULL;) {
         if (r->kind == SQL_REMARK_INCOMPLETE) {
             memcpy(q->omission, r->text, sizeof q->omission);
+        } else if (r->kind == SQL_REMARK_INEXACT) {
+            memcpy(q->inexactness, r->text, sizeof q->inexactness);
         }
     }
     q->error = v.context.error;

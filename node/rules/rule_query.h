@@ -23,6 +23,9 @@ struct rule_query {
     /* A computed integer column of a query without the column "value", or empty. */
     struct bytes likely_value;
     char omission[SQL_ERROR_TEXT_SIZE]; /* the warning of a query that lacks expired rows */
+    /* The warning of a query that cuts buckets of history. Its result counts as complete, because a
+     * range that moves with the clock nearly always cuts one. */
+    char inexactness[SQL_ERROR_TEXT_SIZE];
     struct alert_template_fault template_fault;
 };
 

@@ -26,8 +26,6 @@ influxql_history_of(struct influxql_run *run, const struct influxql_measurement 
     }
     h.unit_ns = sql_time_unit(m->table);
     h.boundary = in_nanoseconds(h.spans.boundary, h.unit_ns);
-    h.width =
-        in_nanoseconds(h.spans.items[h.spans.count - 1].level->declared.rollup.width, h.unit_ns);
     return from < h.boundary ? memcpy(sql_take(run->arena, sizeof h), &h, sizeof h) : NULL;
 }
 
@@ -44,6 +42,13 @@ const struct influxql_history *influxql_history_below(struct influxql_run *run,
         h = influxql_history_below(run, plan->subqueries.items[i], source, from);
     }
     return h;
+}
+
+struct bucket_scale influxql_history_scale(const struct influxql_history *h, size_t index)
+{
+    const struct history_span *span = &h->spans.items[index];
+    return (struct bucket_scale){in_nanoseconds(span->level->declared.rollup.width, h->unit_ns),
+                                 in_nanoseconds(span->end, h->unit_ns)};
 }
 
 int64_t influxql_history_start(const struct influxql_history *h, int64_t time)
@@ -75,7 +80,7 @@ bool influxql_take_remarks(struct sql_context *c, bool wants_advice, char *messa
     size_t count = 0;
     bool warns = false;
     for (const struct sql_remark *r = NULL; (r = sql_remark_take(c)) != NULL;) {
-        if (r->kind == SQL_REMARK_INCOMPLETE) {
+        if (sql_remark_warns(r)) {
             memmove((void *)(all + 1), (const void *)all, count++ * sizeof(void *));
             all[0] = r;
             warns = true;

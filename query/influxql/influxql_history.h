@@ -11,7 +11,6 @@ struct influxql_history {
     struct history_spans spans;
     int64_t unit_ns;
     int64_t boundary; /* the first time of the rows */
-    int64_t width;    /* of the finest level */
 };
 
 /* Returns NULL unless the history has times from 'from' on, and the session reads it. */
@@ -21,6 +20,8 @@ influxql_history_of(struct influxql_run *run, const struct influxql_measurement 
 const struct influxql_history *influxql_history_below(struct influxql_run *run,
                                                       const struct influxql_plan *plan,
                                                       const char *source, int64_t from);
+/* The buckets of span 'index'. Their origin is the end of the span. */
+struct bucket_scale influxql_history_scale(const struct influxql_history *h, size_t index);
 /* The time at which a point of 'time' counts: the start of its frozen bucket, or 'time'. */
 int64_t influxql_history_start(const struct influxql_history *h, int64_t time);
 

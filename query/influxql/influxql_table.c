@@ -9,6 +9,7 @@
 #include "base/text/utc_text.h"
 #include "influxql/influxql_history.h"
 #include "sql/core/sql_guard.h"
+#include "sql/executor/executor.h"
 #include "tsdb/catalog/table.h"
 
 /* Where a value is in a row of the query. */
@@ -410,13 +411,45 @@ static const char *ends_sql(const struct query *q, const char *where)
     return sql_keep_buf(a, &text);
 }
 
+/* Returns a further grouping key that changes with the read's intervals, or "". From it, SQL learns
+ * whether the intervals cut stored buckets. */
+static const char *interval_key(const struct query *q)
+{
+    struct sql_arena *a = q->run->arena;
+    const struct influxql_measurement *m = q->measurement;
+    const struct influxql_plan *plan = q->read->plan;
+    if (plan->bucket.width == 0) {
+        return "";
+    }
+    if (plan->zone == NULL || m->time->sql_type == SQL_TIMESTAMPTZ) {
+        return sql_printf(a, ", %s", bucket_sql(a, m, plan, m->time->sql));
+    }
+    struct sql_grain grain = sql_grain_of_bucket(&plan->bucket);
+    return sql_printf(
+        a, ", %s",
+        fixed_bucket_sql(a, m, (struct bucket_scale){grain.width, grain.origin}, m->time->sql));
+}
+
 /* History lacks the times of min() and max(), so each has the start of its stored bucket. */
 static const char *extremes_sql(const struct query *q, const struct influxql_history *h,
                                 const char *where)
 {
-    const struct influxql_measurement *m = q->measurement;
-    const struct bucket_scale scale = {h->width, h->boundary};
-    return groups_sql(q, fixed_bucket_sql(q->run->arena, m, scale, m->time->sql), "", where, "1");
+    struct sql_arena *a = q->run->arena;
+    const char *time = q->measurement->time->sql;
+    const char *keys = sql_printf(a, "1%s", interval_key(q));
+    const char *all = "";
+    const char *from = "-infinity";
+    for (size_t i = 0; i < h->spans.count; i++) {
+        const struct bucket_scale scale = influxql_history_scale(h, i);
+        const char *until = utc_text_print(scale.origin, 9, sql_take(a, UTC_TEXT_SIZE));
+        const char *within =
+            sql_printf(a, "%s AND %s >= '%s' AND %s < '%s'", where, time, from, time, until);
+        const char *start = fixed_bucket_sql(a, q->measurement, scale, time);
+        all = sql_printf(a, "%s%s%s", all, i > 0 ? " UNION ALL " : "",
+                         groups_sql(q, start, "", within, keys));
+        from = until;
+    }
+    return all;
 }
 
 /* Reads the selector's candidates from the history, and the rows after it. */

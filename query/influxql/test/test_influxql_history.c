@@ -67,6 +67,31 @@ TEST(influxql_history, first_and_last_beside_a_tag_choose_the_series_by_time)
     session_fixture_close(&f);
 }
 
+TEST(influxql_history, a_query_that_cuts_a_stored_bucket_warns)
+{
+    struct session_fixture f;
+    open_expired(&f, "SELECT");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT sum(f) FROM cpu WHERE time > 5s", "time range cuts");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT sum(f) FROM cpu" TWO_MINUTES, "buckets cut");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT max(f), host FROM cpu" TWO_MINUTES, "buckets cut");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT last(f), host FROM cpu" TWO_MINUTES, "buckets cut");
+    session_fixture_close(&f);
+}
+
+TEST(influxql_history, a_lone_extreme_cuts_no_bucket_of_a_coarser_level)
+{
+    struct session_fixture f;
+    open_expired(&f, "INSERT INTO cpu VALUES ('2023-12-25 00:01:10Z', 'b', 0)");
+    f.node.now_ns -= 2 * SQL_DAY;
+    PREPARE(&f.client, "ALTER TABLE cpu KEEP ROWS FOR 1d, 1m FOR 30d, 1h FOREVER");
+    f.node.now_ns += 2 * SQL_DAY;
+    lead_and_expire(&f.node);
+    EXPECT_INFLUXQL_HAS(&f, "SELECT max(f), host FROM cpu", "cpu,,0,180,b\n");
+    EXPECT_INFLUXQL_HAS(&f, "SELECT min(f), host FROM cpu", "cpu,,1703462460,0,b\n");
+    EXPECT(strstr(influxql_fixture_ask(&f, "SELECT max(f), host FROM cpu"), "inexact") == NULL);
+    session_fixture_close(&f);
+}
+
 TEST(influxql_history, a_nan_costs_only_its_bucket)
 {
     struct session_fixture f;

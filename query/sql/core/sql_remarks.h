@@ -10,6 +10,7 @@
 
 enum sql_remark_kind {
     SQL_REMARK_INCOMPLETE, /* a warning: the result lacks something */
+    SQL_REMARK_INEXACT,    /* a warning: some rows count at another time than their own */
     SQL_REMARK_RESOLUTION, /* some times come from buckets */
     SQL_REMARK_ADVICE,     /* another query would show more */
 };
@@ -20,6 +21,11 @@ struct sql_remark {
     enum sql_remark_kind kind;
     char text[SQL_ERROR_TEXT_SIZE];
 };
+
+static inline bool sql_remark_warns(const struct sql_remark *r)
+{
+    return r->kind == SQL_REMARK_INCOMPLETE || r->kind == SQL_REMARK_INEXACT;
+}
 
 /* Takes 'text'. A statement makes each remark once, and none beyond the limit. */
 void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf *text);

@@ -324,6 +324,8 @@ struct sql_bucket;
 
 struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets);
 struct sql_grain sql_grain_of_bucket(const struct sql_bucket *bucket);
+/* Whether the bucket expressions change only on the grid, from the time grid.since on. */
+bool sql_buckets_fit(struct sql_operator *op, struct sql_list buckets, struct sql_grain grid);
 
 struct sql_run_finder {
     struct sql_operator *op;

@@ -14,6 +14,7 @@ struct edges {
     sql_wide width; /* 0: no boundary has been added yet */
     sql_wide origin;
     int64_t since;
+    int64_t zones_since_s; /* earlier offsets of a time zone are ignored */
 };
 
 static sql_wide common_divisor(sql_wide a, sql_wide b)
@@ -42,8 +43,8 @@ static void add_local_edges(struct edges *x, sql_wide width, sql_wide origin,
         return;
     }
     add_edges(x, width, origin);
-    add_edges(x, (sql_wide)time_zone_grain(zone, ZONES_SINCE_S) * SQL_SECOND, 0);
-    x->since = ZONES_SINCE_S * SQL_SECOND;
+    add_edges(x, (sql_wide)time_zone_grain(zone, x->zones_since_s) * SQL_SECOND, 0);
+    x->since = x->zones_since_s * SQL_SECOND;
 }
 
 static void add_bucket(struct edges *x, const struct sql_bucket *b)
@@ -129,14 +130,15 @@ static struct sql_grain grain_of_edges(struct edges x)
 
 struct sql_grain sql_grain_of_bucket(const struct sql_bucket *bucket)
 {
-    struct edges x = {.since = INT64_MIN};
+    struct edges x = {.since = INT64_MIN, .zones_since_s = ZONES_SINCE_S};
     add_bucket(&x, bucket);
     return grain_of_edges(x);
 }
 
-struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets)
+static struct edges edges_of(struct sql_operator *op, struct sql_list buckets,
+                             int64_t zones_since_s)
 {
-    struct edges x = {.since = INT64_MIN};
+    struct edges x = {.since = INT64_MIN, .zones_since_s = zones_since_s};
     bool known = true;
     for (uint32_t i = 0; i < buckets.count && known; i++) {
         struct sql_bucket_shape shape = sql_bucket_shape_of(buckets.items[i]);
@@ -152,5 +154,16 @@ struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets)
                                                               : op->run->context->settings->zone);
         }
     }
-    return grain_of_edges(known ? x : (struct edges){0});
+    return known ? x : (struct edges){0};
+}
+
+struct sql_grain sql_grain_of(struct sql_operator *op, struct sql_list buckets)
+{
+    return grain_of_edges(edges_of(op, buckets, ZONES_SINCE_S));
+}
+
+bool sql_buckets_fit(struct sql_operator *op, struct sql_list buckets, struct sql_grain grid)
+{
+    struct edges x = edges_of(op, buckets, grid.since / SQL_SECOND);
+    return x.width > 0 && x.width % grid.width == 0 && (x.origin - grid.origin) % grid.width == 0;
 }

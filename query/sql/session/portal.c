@@ -276,7 +276,7 @@ static void send_remarks(const struct sql_execution *x)
 {
     const struct sql_remark *r = NULL;
     while (!sql_failed(x->context) && (r = sql_remark_take(x->context)) != NULL) {
-        bool warns = r->kind == SQL_REMARK_INCOMPLETE;
+        bool warns = sql_remark_warns(r);
         sql_session_notice(x->session, warns ? "WARNING" : "NOTICE",
                            warns ? SQLSTATE_WARNING : SQLSTATE_SUCCESSFUL_COMPLETION, "%s",
                            r->text);

@@ -33,13 +33,44 @@ TEST(scan_history, each_row_counts_once_under_any_buckets)
                        "SELECT sum(n), max(m) FROM (SELECT time_bucket(%s), count(*) n, max(v) m "
                        "FROM r GROUP BY 1 ORDER BY 1 %s LIMIT 1000) x",
                        buckets[i / 2], i % 2 == 0 ? "ASC" : "DESC");
-        EXPECT_RUN(c, text, NOTICE "737|180");
+        bool is_exact = strstr(text, "month") != NULL;
+        EXPECT_RUN(c, text, is_exact ? NOTICE "737|180" : WARNING NOTICE "737|180");
         EXPECT_CONTAINS(c->message, "1d before 2023-11-03T00:00:00Z, and 12h before 2023-12-03T");
         PREPARE(c,
                 "SET push_down = off; BEGIN; INSERT INTO r VALUES ('2023-12-20 01:00Z', 1, 'a')");
-        EXPECT_RUN(c, text, NOTICE "738|180");
+        EXPECT_RUN(c, text, is_exact ? NOTICE "738|180" : WARNING NOTICE "738|180");
         session_fixture_close(&f);
     }
+}
+
+TEST(scan_history, only_a_query_that_cuts_a_stored_bucket_warns)
+{
+    static const struct {
+        const char *clauses;
+        bool cuts;
+    } cases[] = {
+        {"WHERE ts >= '2023-08-10Z' AND ts < '2023-11-10 12:00Z'", false},
+        {"WHERE ts >= '2023-08-10 12:00Z'", true},
+        {"WHERE ts > '2023-08-10Z'", true},
+        {"WHERE ts BETWEEN '2023-08-10Z' AND '2023-11-10Z'", true},
+        {"WHERE ts >= '2023-12-02 23:00Z'", true},
+        {"WHERE ts > '2001-01-01 01:01Z' AND ts < '2023-12-10 01:01Z'", false},
+        {"GROUP BY time_bucket('12 hours', ts)", true},
+        {"WHERE ts >= '2023-11-03Z' GROUP BY time_bucket('12 hours', ts)", false},
+        {"GROUP BY time_bucket('1000 days', ts)", false},
+        {"GROUP BY time_bucket('1 day', ts, 'Europe/Berlin')", true},
+        {"GROUP BY time_bucket('1 day', ts, 'Africa/Monrovia')", false}, /* UTC since 1972 */
+    };
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        char text[200];
+        (void)snprintf(text, sizeof text, "SELECT count(*) > 0 FROM r %s LIMIT 1",
+                       cases[i].clauses);
+        test_context("%s", text);
+        EXPECT_RUN(c, text, cases[i].cuts ? WARNING NOTICE "t" : NOTICE "t");
+    }
+    session_fixture_close(&f);
 }
 
 TEST(scan_history, a_query_that_needs_rows_warns_and_gives_the_reason)
@@ -104,7 +135,7 @@ TEST(scan_history, a_view_of_the_user_neither_hides_nor_reads_history)
     EXPECT_RUN(c, "SELECT sum(n) FROM own", "116");
     EXPECT_RUN(c,
                "SELECT sum(n) FROM (SELECT count(*) n FROM r GROUP BY time_bucket('1 hour', ts)) x",
-               NOTICE "737");
+               WARNING NOTICE "737");
     EXPECT_RUN(c, "SELECT stddev(v) = 0" ALL_TIME, WARNING "t");
     session_fixture_close(&f);
 }

@@ -87,9 +87,84 @@ static void report_omission(const struct sql_history_scan *h)
     name_view(h);
 }
 
+/* Whether the times before 'edge' and those from it on may share a stored bucket. A gap in the
+ * history does not count, because whether it shows depends on how the buckets lie in files. */
+static bool is_within_bucket(const struct sql_history_scan *h, int64_t edge)
+{
+    const struct history_span *span = history_span_at(&h->spans, edge);
+    if (span == NULL || edge == INT64_MIN) {
+        return false;
+    }
+    const struct tsdb_view *v = h->op->run->view;
+    const struct rollup_definition *d = &span->level->declared.rollup;
+    return ((sql_wide)edge - d->origin) % d->width != 0 &&
+           history_view_may_have(v, span->level, INT64_MIN, edge) &&
+           history_view_may_have(v, span->level, edge, INT64_MAX);
+}
+
+/* Whether the query's buckets may cut those of a level between two times. */
+static bool cuts_level(const struct sql_history_scan *h, const struct table *level, int64_t from,
+                       int64_t last)
+{
+    const struct sql_scan *scan = &h->op->plan->scan;
+    const struct rollup_definition *d = &level->declared.rollup;
+    int64_t unit = sql_time_unit(scan->table);
+    int64_t limit = INT64_MAX / unit;
+    struct sql_grain grid = {d->width * unit, d->origin % d->width * unit, 0};
+    /* Most time zones once had odd offsets. They matter only if the history is that old, so go back
+     * year by year while it has buckets. */
+    int64_t year = 365 * SQL_DAY / unit;
+    int64_t since = last < limit ? last : limit;
+    while (since > year - limit && history_view_may_have(h->op->run->view, level, from, since)) {
+        since -= year;
+        grid.since = (since > from ? since : from) * unit;
+        if (!sql_buckets_fit(h->op, scan->buckets, grid)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report_cut(const struct sql_history_scan *h, const char *cause,
+                       const struct history_span *span)
+{
+    struct buf text = {0};
+    buf_printf(&text,
+               "the result may be inexact, because the query's %s buckets of the history of "
+               "\"%.63s\", which are ",
+               cause, h->op->plan->scan.table->name);
+    history_spans_print(&h->spans, span->end - 1, span->end - 1, &text);
+    buf_printf(&text, ". Align the query with them");
+    sql_remark_add(h->op->run->context, SQL_REMARK_INEXACT, &text);
+}
+
+/* Names only the coarsest level that is cut, because its edges are also edges of the finer ones. */
+static void check_cuts(const struct sql_history_scan *h)
+{
+    const struct tsdb_query *q = &h->query;
+    if (is_within_bucket(h, q->from)) {
+        report_cut(h, "time range cuts", history_span_at(&h->spans, q->from));
+        return;
+    }
+    int64_t from = q->from;
+    for (size_t i = 0; i < h->spans.count && h->op->plan->scan.buckets.count > 0; i++) {
+        const struct history_span *span = &h->spans.items[i];
+        if (cuts_level(h, span->level, from,
+                       span->end <= last_time(q) ? span->end - 1 : last_time(q))) {
+            report_cut(h, "buckets cut", span);
+            return;
+        }
+        from = span->end > from ? span->end : from;
+    }
+    if (q->has_until && is_within_bucket(h, q->until)) {
+        report_cut(h, "time range cuts", history_span_at(&h->spans, q->until));
+    }
+}
+
 /* node/console/resolution.js reads this text. */
 static void report_resolution(const struct sql_history_scan *h)
 {
+    check_cuts(h);
     struct buf text = {0};
     buf_printf(&text, "\"%.63s\" is read from its history, at a resolution of ",
                h->op->plan->scan.table->name);
