@@ -125,6 +125,11 @@ class Results(AlertCase):
         self.sql("SELECT drop_chunks('samples', now() - interval '1 day')")
         self.message("TidemarkRuleFailing", rule="a")
         self.assertEqual(self.chat.alerts("a", "resolved"), [])
+        # A query that only cuts a bucket lacks no samples.
+        self.sql("CREATE OR REPLACE ALERT a EVERY 100ms NOTIFY chat AS "
+                 "PROMQL 'max_over_time(g[9d:1m]) > 9'")
+        self.assertIn("may be inexact", self.notices)
+        self.message("a", "resolved")
 
     def test_the_rules_of_the_manual_see_past_a_row_in_the_future_and_into_history(self):
         self.start()

@@ -159,6 +159,24 @@ class History(unittest.TestCase):
         self.assertIn("NaN", self.warnings)
         self.assertIn(180, self.points(self.kept, "max_over_time(m[5m])").values())
 
+    def test_only_a_query_that_needs_a_part_of_a_bucket_is_called_inexact(self):
+        self.load([series("m", lambda t: t * t % 1013, pod=pod) for pod in "ab"])
+        for query in "m", "sum(rate(m[2h]))", "max_over_time(m[1h])", "max_over_time(m[3h:1h])":
+            self.expect_same(query)
+            self.assertNotIn("inexact", self.warnings, query)
+        for query in ("m offset 10m", "sum(rate(m[5m]))", "sum_over_time(m[50m] offset 10m)",
+                      "irate(m[1h])", "max_over_time(m[1h:1m])"):
+            self.points(self.kept, query)
+            self.assertIn("may be inexact", self.warnings, query)
+
+    def test_a_new_rule_gives_the_warning_of_its_query(self):
+        self.load([series("m", lambda t: t, pod=pod) for pod in "ab"])
+        for query, words in (("quantile_over_time(0.9, m[10y])", "may be wrong"),
+                             (f"m @ {START + 600}", "may be inexact")):
+            _, body = self.nodes.http_sql(f"CREATE OR REPLACE ALERT a AS PROMQL '{query} < 0'",
+                                          database=self.kept)
+            self.assertIn(words, str(body["notices"]))
+
     def test_samples_that_are_sent_again_count_once(self):
         self.load([STEADY])
         self.write(self.kept, [Series(STEADY.labels, STEADY.samples[30:200])])

@@ -118,6 +118,9 @@ static struct sql_list evaluate(struct evaluation *v, const char *text, int64_t 
     if (q.result.omission != NULL) {
         (void)snprintf(v->q->omission, sizeof v->q->omission, "%s", q.result.omission);
     }
+    if (q.result.inexactness != NULL) {
+        (void)snprintf(v->q->inexactness, sizeof v->q->inexactness, "%s", q.result.inexactness);
+    }
     return q.result.series;
 }
 

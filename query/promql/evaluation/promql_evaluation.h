@@ -22,7 +22,8 @@ struct promql_result {
     struct bytes text;      /* the value of a string result */
     struct sql_list series; /* of struct promql_series, none of them empty; a scalar has one */
     struct sql_list notes[PROMQL_LEVEL_COUNT]; /* warning and info messages, as C strings */
-    const char *omission; /* a warning which says that expired samples are missing, or NULL */
+    const char *omission;    /* a warning which says that expired samples are missing, or NULL */
+    const char *inexactness; /* a warning which says that a stored bucket is cut, or NULL */
 };
 
 /* The result lives in the arena. */
@@ -35,8 +36,9 @@ struct promql_evaluator {
     const struct promql_request *request;
     /* Maps each message to its position in the query text. */
     struct promql_map notes[PROMQL_LEVEL_COUNT];
-    const char *omission; /* as in the result */
-    bool is_ordered;      /* a function has chosen the order of series */
+    const char *omission; /* this and the next are as in the result */
+    const char *inexactness;
+    bool is_ordered; /* a function has chosen the order of series */
     /* A selector whose series have already been looked up; may be NULL. */
     const struct promql_node *selected;
     struct sql_list stored; /* struct promql_stored: the series that 'selected' matches */
@@ -83,6 +85,8 @@ void promql_emit(struct promql_task *t, const struct promql_series *s);
 /* Adds a warning or info message to the response. Duplicates are dropped. */
 void promql_note(struct promql_task *t, enum promql_level level, const struct promql_node *at,
                  const char *format, ...) ERR_FORMAT(4, 5);
+/* Copies 'text', which may be NULL, to a warning of the evaluator that is not set yet. */
+void promql_keep_first(struct promql_task *t, const char **warning, const char *text);
 /* Like promql_note(), but appends the metric name to 'text' if 'labels' has one. */
 void promql_note_metric(struct promql_task *t, enum promql_level level,
                         const struct promql_node *at, const char *text, struct bytes labels);
@@ -201,10 +205,10 @@ struct promql_latest {
 };
 
 /* These two set the steps of 'out' that depend on h->spans, which must not be empty. 'all' holds
- * the rows after the spans. */
-void promql_slide_spans(const struct promql_window *all, const struct promql_history *h,
+ * the rows after the spans. They return whether a step needs samples from within a span. */
+bool promql_slide_spans(const struct promql_window *all, const struct promql_history *h,
                         struct promql_series *out);
-void promql_slide_latest(const struct promql_window *all, const struct promql_history *h,
+bool promql_slide_latest(const struct promql_window *all, const struct promql_history *h,
                          struct promql_latest rule, struct promql_series *out);
 
 /* --- promql_rates.c --- */

@@ -27,6 +27,13 @@ void promql_note(struct promql_task *t, enum promql_level level, const struct pr
     }
 }
 
+void promql_keep_first(struct promql_task *t, const char **warning, const char *text)
+{
+    if (*warning == NULL && text != NULL) {
+        *warning = sql_string(t->evaluator->notes[PROMQL_WARNING].arena, bytes_str(text));
+    }
+}
+
 void promql_note_metric(struct promql_task *t, enum promql_level level,
                         const struct promql_node *at, const char *text, struct bytes labels)
 {
@@ -265,6 +272,7 @@ struct promql_result promql_evaluate(struct sql_arena *a, const struct promql_re
         promql_series_sort(result.series);
     }
     result.omission = e.omission;
+    result.inexactness = e.inexactness;
     result.notes[PROMQL_WARNING] = list_notes(&e, PROMQL_WARNING);
     result.notes[PROMQL_INFO] = list_notes(&e, PROMQL_INFO);
     promql_check(a->context);

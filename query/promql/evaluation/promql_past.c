@@ -280,6 +280,23 @@ static struct promql_sample evaluate(const struct range *r)
                : total_over(r, (enum promql_statistic)f->variant);
 }
 
+/* Whether evaluate() needs more of a span than its ends and its summary. */
+static bool cuts_span(const struct range *r)
+{
+    const struct promql_window *w = &r->window;
+    const struct promql_function *f = w->task->node->function;
+    const struct promql_span first = span_at(r, r->first);
+    const struct promql_span last = span_at(r, r->end - 1);
+    if (f->over == promql_over_last_change) {
+        return last.first_ms < last.last_ms && last.first_ms < w->end_ms;
+    }
+    /* A sum and a count can do without the first sample of a span. */
+    bool subtracts = r->summary == PROMQL_TOTAL || r->summary == PROMQL_NUMBER_OF;
+    bool cuts_start = first.first_ms < w->start_ms || (first.first_ms == w->start_ms && !subtracts);
+    bool cuts_end = last.first_ms < w->end_ms && w->end_ms < last.last_ms;
+    return cuts_start || (cuts_end && f->over != promql_over_first);
+}
+
 enum promql_summary promql_summary_for(const struct promql_function *f)
 {
     static const enum promql_summary summaries[PROMQL_STDVAR + 1] = {
@@ -303,7 +320,7 @@ bool promql_takes_spans(const struct promql_function *f, bool has_histograms)
            f->over == promql_over_last || (f->flags & PROMQL_COUNTER) != 0;
 }
 
-void promql_slide_spans(const struct promql_window *all, const struct promql_history *h,
+bool promql_slide_spans(const struct promql_window *all, const struct promql_history *h,
                         struct promql_series *out)
 {
     struct promql_task *t = all->task;
@@ -314,6 +331,7 @@ void promql_slide_spans(const struct promql_window *all, const struct promql_his
                       .has_histograms = h->has_histograms};
     struct promql_window *w = &r.window;
     w->task = &one;
+    bool cuts = false;
     size_t count = h->spans.count + all->samples.count;
     int64_t until_ms =
         h->spans.items[h->spans.count - 1].last_ms +
@@ -334,6 +352,7 @@ void promql_slide_spans(const struct promql_window *all, const struct promql_his
             continue;
         }
         sql_charge((r.end - r.first) * SQL_WORK_STEP);
+        cuts = cuts || cuts_span(&r);
         struct promql_sample sample = evaluate(&r);
         if (sample.histogram != NULL) {
             sample.histogram = promql_histogram_copy(t->scratch, sample.histogram);
@@ -344,14 +363,16 @@ void promql_slide_spans(const struct promql_window *all, const struct promql_his
         }
     }
     sql_arena_deinit(&scratch);
+    return cuts;
 }
 
-void promql_slide_latest(const struct promql_window *all, const struct promql_history *h,
+bool promql_slide_latest(const struct promql_window *all, const struct promql_history *h,
                          struct promql_latest rule, struct promql_series *out)
 {
     int64_t rows_from_ms = all->samples.count > 0 ? all->samples.times[0] : PROMQL_NEVER;
     const struct promql_span *s = h->spans.items;
     const struct promql_span *last = s + h->spans.count - 1;
+    bool cuts = false;
     for (size_t step = 0; step < out->count; step++) {
         int64_t time_ms = promql_end_at(all->task, all->node, step);
         if (time_ms >= rows_from_ms || time_ms - rule.age_max_ms >= last->last_ms) {
@@ -365,10 +386,12 @@ void promql_slide_latest(const struct promql_window *all, const struct promql_hi
             continue;
         }
         bool is_within = time_ms < s->last_ms;
+        cuts |= is_within && time_ms > s->first_ms;
         struct promql_sample sample = is_within ? s->first : s->last;
         if (rule.gives_times) {
             sample = promql_float((double)(is_within ? s->first_ms : s->last_ms) / 1000);
         }
         promql_set(all->task->scratch, out, step, sample);
     }
+    return cuts;
 }

@@ -117,6 +117,8 @@ static void run_slice(void *division, size_t index)
 
 static void merge_notes(struct promql_task *t, const struct slice *s)
 {
+    promql_keep_first(t, &t->evaluator->omission, s->evaluator.omission);
+    promql_keep_first(t, &t->evaluator->inexactness, s->evaluator.inexactness);
     for (enum promql_level level = 0; level < PROMQL_LEVEL_COUNT; level++) {
         const struct promql_map *notes = &s->evaluator.notes[level];
         for (uint32_t i = 0; i < notes->entries.count; i++) {

@@ -15,6 +15,7 @@ struct slider {
     struct promql_history history;
     bool has_seen_histograms;
     bool has_seen_only_ends; /* the function has got the ends of spans for their samples */
+    bool has_cut_span;
 };
 
 static int64_t lookback_of(const struct slider *s)
@@ -58,11 +59,17 @@ static bool takes_spans(const struct slider *s, bool has_histograms)
 
 static void warn_of_omission(const struct slider *s, const char *text)
 {
-    struct promql_evaluator *e = s->task->evaluator;
     promql_note(s->task, PROMQL_WARNING, s->node, "%s", text);
-    if (e->omission == NULL) {
-        e->omission = sql_string(e->notes[PROMQL_WARNING].arena, bytes_str(text));
-    }
+    promql_keep_first(s->task, &s->task->evaluator->omission, text);
+}
+
+static void warn_of_cut(const struct slider *s)
+{
+    static const char text[] =
+        "the result may be inexact, because a step or a range needs a part of a bucket of expired "
+        "samples; align steps and ranges with the buckets, also in subqueries";
+    promql_note(s->task, PROMQL_WARNING, s->node, "%s", text);
+    promql_keep_first(s->task, &s->task->evaluator->inexactness, text);
 }
 
 static void warn_of_resolution(const struct slider *s, const char *name)
@@ -97,6 +104,9 @@ static void warn_of_history(const struct slider *s)
     struct promql_task *t = s->task;
     const char *name = t->node->function != NULL ? t->node->function->name : "a range selector";
     warn_of_resolution(s, name);
+    if (s->has_cut_span) {
+        warn_of_cut(s);
+    }
     if (s->has_seen_histograms && s->history.views.lacks_histograms) {
         warn_of_omission(s, PROMQL_LACKS_HISTOGRAMS);
     }
@@ -293,7 +303,7 @@ static void slide_instants(struct slider *s, const struct promql_series *samples
         promql_set(t->scratch, out, step, sample);
     }
     if (s->history.spans.count > 0) {
-        promql_slide_latest(
+        s->has_cut_span |= promql_slide_latest(
             &(struct promql_window){.task = t, .node = s->node, .samples = *samples}, &s->history,
             (struct promql_latest){lookback_ms, true, s->gives_times}, out);
     }
@@ -485,11 +495,11 @@ static void slide_function(struct slider *s, const struct promql_series *samples
         slide_windows(s, samples, parameters, out);
     }
     if (s->history.spans.count > 0 && f->over == promql_over_last) {
-        promql_slide_latest(
+        s->has_cut_span |= promql_slide_latest(
             &all, &s->history,
             (struct promql_latest){s->node->range_ms, !drops_stale_markers(s), false}, out);
     } else if (s->history.spans.count > 0) {
-        promql_slide_spans(&all, &s->history, out);
+        s->has_cut_span |= promql_slide_spans(&all, &s->history, out);
     }
     bool has_floats = false;
     for (size_t step = 0; step < out->count && !has_floats; step++) {

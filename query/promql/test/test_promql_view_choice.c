@@ -124,7 +124,7 @@ TEST(promql_view_choice, a_step_does_not_depend_on_the_end_of_its_query)
     drop_day(&f);
     EXPECT_RUN(
         c, "SELECT round(value::numeric, 6) FROM promql('rate(c_total[2h])', '2024-01-01 10:50Z')",
-        WARNED "1.000000");
+        WARNED WARNED "1.000000");
     PREPARE(c, "INSERT INTO samples (labels, time, value, __name__) VALUES ('{}', '2024-01-01 "
                "05:05:05Z', 99, 'g')");
     PREPARE(c,
