@@ -49,8 +49,6 @@ FAULTS = [
           "history does not answer", {"of numeric"}),
     Fault("mixed-devices", "wrong 1", "KEEP mixes the devices of a hypertable, and is silent.",
           "history does not answer", {"tagless hypertable", "by job"}),
-    Fault("distinct", "wrong 7", "SELECT DISTINCT of a tag reads no history.",
-          "history does not answer", {"distinct"}),
     Fault("scaled", "tools 6", "sum(v * 2) reads no history.",
           "history does not answer", {"scaled"}),
     Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",

@@ -409,6 +409,8 @@ def query(h, t):
     conditions = [f"@ >= {literal(start)}"] * (not buckets or h.chance(0.6))
     conditions += [f"@ < {literal(end)}"] * h.chance(0.5)
     conditions += [rng.choice(["host = 'd'", "host <> 'a'", "ascii(host) > 97"])] * h.chance(0.3)
+    if keys and h.chance(0.1):
+        return Compare(select([], keys, conditions).replace("SELECT", "SELECT DISTINCT"), t.name)
     values = ["count(*)", "min(ts)", "max(ts)", *aggregates_of(t, column)]
     if h.chance(0.2):
         conditions.append(f"{column} IS NOT NULL")
@@ -428,7 +430,7 @@ def query_of_rows(h, t):
     return Compare(h.rng.choice([
         f"SELECT ts, {column} FROM {{}} WHERE {since}", "SELECT count(*) FROM {}",
         f"SELECT ts FROM {{}} ORDER BY ts DESC LIMIT {h.rng.choice([1, 5, 100])}",
-        "SELECT host, max(ts) FROM {} GROUP BY 1", f"SELECT DISTINCT host FROM {{}} WHERE {since}",
+        "SELECT host, max(ts) FROM {} GROUP BY 1", "SELECT DISTINCT host FROM {}",
         f"SELECT count(*) FROM {{}} WHERE {since} AND {column} IS NULL",
         f"SELECT count(DISTINCT {column}) FROM {{}} WHERE {since}",
     ]), t.name, h.chance(0.8), needs_rows=True)

@@ -440,6 +440,8 @@ void sql_push_aggregates(struct sql_program *p, struct sql_plan *aggregation)
     }
     if (scan != NULL) {
         (void)push_into_scan(p, aggregation, scan, NULL);
+    } else if (input->kind == SQL_PLAN_APPEND) {
+        sql_push_into_union(p, aggregation);
     } else if (input->kind != SQL_PLAN_SCAN) {
         (void)push_below_joins(&(struct join_search){p, aggregation, 0}, input, NULL);
     }

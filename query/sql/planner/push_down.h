@@ -107,6 +107,12 @@ extern const struct sql_function sql_combine_count;
 extern const struct sql_function sql_combine_sum;
 extern const struct sql_function sql_combine_average;
 
+/* --- history_sets.c. These change only plans that read a table with KEEP. --- */
+
+void sql_push_distinct(struct sql_program *p, const struct sql_plan *distinct);
+/* For an aggregation that has only projections between itself and a UNION ALL. */
+void sql_push_into_union(struct sql_program *p, struct sql_plan *aggregation);
+
 /* --- push_rollups.c --- */
 
 /* Whether 'e' is a call of time_bucket() or date_bin() whose arguments are constant except for the

@@ -262,6 +262,9 @@ static void finish_node(struct sql_program *p, struct sql_plan *plan, bool pushe
         sql_push_aggregates(p, plan);
         sql_group_early(p, plan);
     }
+    if (plan->kind == SQL_PLAN_DISTINCT && !sql_failed(p->arena->context)) {
+        sql_push_distinct(p, plan);
+    }
     if (plan->kind == SQL_PLAN_JOIN && pushes && !plan->merge.is_used && !sql_tree_acts(p, plan)) {
         sql_choose_merge(p, plan);
     }
