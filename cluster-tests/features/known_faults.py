@@ -49,8 +49,6 @@ FAULTS = [
           "history does not answer", {"of numeric"}),
     Fault("mixed-devices", "wrong 1", "KEEP mixes the devices of a hypertable, and is silent.",
           "history does not answer", {"tagless hypertable", "by job"}),
-    Fault("scaled", "tools 6", "sum(v * 2) reads no history.",
-          "history does not answer", {"scaled"}),
     Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",
           "a wrong answer", {"without the stored rows of frozen buckets"}),
     Fault("late-samples", "storage 9", "PromQL counts either a frozen bucket or its late samples.",

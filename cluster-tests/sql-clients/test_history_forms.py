@@ -77,6 +77,21 @@ class Forms(unittest.TestCase):
         self.expect_short(f"SELECT sum(i) FROM (SELECT i FROM t {SINCE} UNION ALL SELECT 1) u")
         self.expect_short(f"SELECT stddev(f) FROM ({both}) u {SINCE}")
 
+    def test_a_column_that_is_scaled_by_constants(self):
+        def select(names, value):
+            calls = ", ".join(f"{name}({value})" for name in names.split())
+            return f"SELECT id, ts::date, {calls}, last({value}, ts) FROM t GROUP BY 1, 2"
+        for value in ("f * 8", "2 * f / 1024", "r * 8", "r::float8", "i * 8", "i * -3", "i * 0.10",
+                      "b * 1000", "b::numeric * 4000000000", "b::float8 / 1024", "n * 2.5 * 3",
+                      "(n * 0.5)::float8 * 3"):
+            self.expect_exact(select("count sum avg min max first", value))
+        for value in "i / 7", "i / -7", "b / 1000.0", "r * 0.1::float4", "i * 1e30":
+            self.expect_exact(select("count min max first", value))
+            self.expect_short(select("sum", value))
+        self.expect_exact(select("sum avg", "f * -2"))
+        for value in "f * -2", "1 / (f + 0.1)", "f * i", "f * 'NaN'", "f * 0", "f::int * 2":
+            self.expect_short(select("min", value))
+
 
 if __name__ == "__main__":
     unittest.main()

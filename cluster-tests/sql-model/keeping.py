@@ -391,7 +391,8 @@ def aggregates_of(t, column):
     ends = [f"«{name}({column}{by})¦(array_agg({column} ORDER BY ts {order}){nulls})[1]»"
             for name, order in (("first", "ASC"), ("last", "DESC"))
             for by, nulls in ((", ts", ""), ("", f" FILTER (WHERE {column} IS NOT NULL)"))]
-    return [*(f"{name}({column})" for name in ["count", *names]), *ends]
+    scaled = [f"{name}({column} * 2.5)" for name in names if kind in NUMBERS]
+    return [*(f"{name}({column})" for name in ["count", *names]), *scaled, *ends]
 
 
 def select(keys, values, conditions):

@@ -118,3 +118,30 @@ static const struct sql_aggregate summing = {.state_size = sizeof(struct total),
 const struct sql_function sql_combine_count = {.name = "count", .aggregate = &counting};
 const struct sql_function sql_combine_sum = {.name = "sum", .aggregate = &summing};
 const struct sql_function sql_combine_average = {.name = "avg", .aggregate = &summing};
+
+/* --- a partial sum of integers, times a factor --- */
+
+static bool multiply_sum(struct sql_call *call)
+{
+    sql_wide sum = (call->args[1].integer * ((sql_wide)1 << 64)) + (uint64_t)call->args[0].integer;
+    sql_wide factor = call->args[2].integer;
+    if (fabs((double)sum * (double)factor) >= 0x1p126) {
+        return sql_fail(
+            call->context, SQLSTATE_NUMERIC_VALUE_OUT_OF_RANGE,
+            "a sum is out of range: multiply the result of the aggregate instead of its argument");
+    }
+    sql_wide product = sum * factor;
+    if (call->function == &sql_product_real) {
+        int32_t scale = (int32_t)call->args[3].integer;
+        return sql_return_real(call, sql_numeric_real(sql_numeric_of(call->arena, product, scale)));
+    }
+    return sql_return_integer(
+        call, (int64_t)(call->function == &sql_product_high ? product >> 64 : product));
+}
+
+const struct sql_function sql_product_low = {
+    "scaled_sum", SQL_INT8, {SQL_INT8, SQL_INT8, SQL_INT8}, .call = multiply_sum};
+const struct sql_function sql_product_high = {
+    "scaled_carry", SQL_INT8, {SQL_INT8, SQL_INT8, SQL_INT8}, .call = multiply_sum};
+const struct sql_function sql_product_real = {
+    "scaled_sum", SQL_FLOAT8, {SQL_INT8, SQL_INT8, SQL_INT8, SQL_INT8}, .call = multiply_sum};

@@ -245,25 +245,14 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
 }
 
-static void split_call(struct splitter *s, struct sql_plan_call *call)
+/* Returns the call that combines the partial results of 'call', or NULL. */
+static struct sql_expr *split_plain(struct splitter *s, const struct form *form,
+                                    const struct sql_expr *call)
 {
     struct sql_program *p = s->program;
-    const struct form *form = form_of(call->call);
-    const struct sql_expr *column = form != NULL && !call->distinct && call->order.count == 0
-                                        ? column_for(s, form, call->call)
-                                        : NULL;
+    const struct sql_expr *column = column_for(s, form, call);
     if (column == NULL) {
-        s->failed |= !ignores_repeats(call);
-        sql_call_visit(call, group_by, s);
-        if (s->failed && s->scan.history.has_levels) {
-            s->scan.history.obstacle =
-                sql_printf(p->arena, "it does not store %s()%s", call->call->function->name,
-                           form != NULL ? " of this expression" : "");
-        }
-        return;
-    }
-    if (call->filter != NULL) {
-        group_by(s, &call->filter);
+        return NULL;
     }
     const struct sql_pushed_aggregate *a =
         add_partial(s, (int)form->partial, column, form->with_nulls);
@@ -271,9 +260,102 @@ static void split_call(struct splitter *s, struct sql_plan_call *call)
     if (a->carry != NULL || a->time != NULL) {
         sql_list_add(p->arena, &args, a->carry != NULL ? a->carry : a->time);
     }
-    call->call = sql_call_new(p, form->combine != NULL ? form->combine : call->call->function,
-                              call->call->type, args);
-    call->call->modifier = form->partial == AGGREGATE_SUM ? scale_of(s, column) : -1;
+    struct sql_expr *e =
+        sql_call_new(p, form->combine != NULL ? form->combine : call->function, call->type, args);
+    e->modifier = form->partial == AGGREGATE_SUM ? scale_of(s, column) : -1;
+    return e;
+}
+
+static struct sql_expr *integer_of(struct sql_program *p, int64_t value)
+{
+    return sql_constant(p, SQL_INT8, (struct sql_datum){.value = sql_integer(value)});
+}
+
+/* Makes 'total', which combines the sums of a column, combine those of the expression 'scaled'. */
+static void scale_sums(struct sql_program *p, struct sql_expr *total, const struct sql_expr *scaled,
+                       struct sql_scaling scaling)
+{
+    void **sum = &total->args.items[1];
+    void **carry = &total->args.items[2];
+    if (scaling.column->type > SQL_NUMERIC) {
+        *sum = sql_scale_real(p, scaled, *sum);
+        return;
+    }
+    int32_t scale = (total->modifier > 0 ? total->modifier : 0) + scaling.scale;
+    struct sql_list args = sql_list_of(p, *sum, *carry);
+    sql_list_add(p->arena, &args, integer_of(p, scaling.factor));
+    if (scaled->type == SQL_FLOAT8) {
+        sql_list_add(p->arena, &args, integer_of(p, scale));
+        *sum = sql_scale_real(p, scaled, sql_call_new(p, &sql_product_real, SQL_FLOAT8, args));
+        *carry = integer_of(p, 0);
+        total->modifier = -1;
+    } else {
+        *sum = sql_call_new(p, &sql_product_low, SQL_INT8, args);
+        *carry = sql_call_new(p, &sql_product_high, SQL_INT8, args);
+        total->modifier = scale > 0 ? scale : -1;
+    }
+}
+
+/* Like split_plain(), for a column that is scaled by constants. */
+static struct sql_expr *split_scaled(struct splitter *s, struct form form,
+                                     const struct sql_expr *call)
+{
+    struct sql_program *p = s->program;
+    struct sql_expr *scaled = call->args.items[0];
+    const struct sql_scaling scaling = sql_scaling_of(scaled);
+    if (scaling.column == NULL || (form.partial == AGGREGATE_SUM && !scaling.is_linear)) {
+        return NULL;
+    }
+    if (scaling.reverses && (form.partial == AGGREGATE_MIN || form.partial == AGGREGATE_MAX)) {
+        if (scaling.column->type > SQL_INT8) {
+            return NULL; /* a NaN stays the greatest value, and hides the greatest number */
+        }
+        form.partial = form.partial == AGGREGATE_MIN ? AGGREGATE_MAX : AGGREGATE_MIN;
+    }
+    struct sql_list args =
+        sql_list_of(p, scaling.column, call->args.count > 1 ? call->args.items[1] : NULL);
+    struct sql_expr *e = split_plain(s, &form, sql_expr_with(p, call, args));
+    if (e == NULL || form.partial == AGGREGATE_COUNT) {
+        return e;
+    }
+    if (form.partial == AGGREGATE_SUM) {
+        scale_sums(p, e, scaled, scaling);
+    } else {
+        e->args.items[0] = sql_substitute(p, scaled, sql_list_of(p, scaling.column, NULL), e->args);
+    }
+    return sql_expr_with(p, e, e->args);
+}
+
+static struct sql_expr *split_form(struct splitter *s, const struct form *form,
+                                   const struct sql_expr *call)
+{
+    struct sql_expr *e = split_plain(s, form, call);
+    if (e != NULL || !s->scan.history.has_levels || call->args.count == 0) {
+        return e;
+    }
+    return split_scaled(s, *form, call);
+}
+
+static void split_call(struct splitter *s, struct sql_plan_call *call)
+{
+    const struct form *form = form_of(call->call);
+    struct sql_expr *combined = form != NULL && !call->distinct && call->order.count == 0
+                                    ? split_form(s, form, call->call)
+                                    : NULL;
+    if (combined == NULL) {
+        s->failed |= !ignores_repeats(call);
+        sql_call_visit(call, group_by, s);
+        if (s->failed && s->scan.history.has_levels) {
+            s->scan.history.obstacle =
+                sql_printf(s->program->arena, "it does not store %s()%s",
+                           call->call->function->name, form != NULL ? " of this expression" : "");
+        }
+        return;
+    }
+    if (call->filter != NULL) {
+        group_by(s, &call->filter);
+    }
+    call->call = combined;
 }
 
 /* Returns false if the aggregation needs more than the newest row of each series. */

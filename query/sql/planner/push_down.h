@@ -106,6 +106,27 @@ bool sql_is_partial_aggregate(const struct sql_expr *call);
 extern const struct sql_function sql_combine_count;
 extern const struct sql_function sql_combine_sum;
 extern const struct sql_function sql_combine_average;
+/* These take the lower and upper half of an integer sum, and a factor. They give the halves of the
+ * product, and the product as a float8. The last also takes the scale of the product. */
+extern const struct sql_function sql_product_low;
+extern const struct sql_function sql_product_high;
+extern const struct sql_function sql_product_real;
+
+/* --- history_scaling.c --- */
+
+struct sql_scaling {
+    struct sql_expr *column; /* NULL: the expression is no column scaled by constants */
+    bool reverses;           /* a greater value of the column gives a smaller result */
+    bool is_linear; /* nothing rounds more than float8 does, so a sum can be scaled instead */
+    /* With 'is_linear': the operations on integers and numerics multiply by factor / 10^scale. */
+    int64_t factor;
+    int32_t scale;
+};
+
+struct sql_scaling sql_scaling_of(struct sql_expr *e);
+/* Applies the float8 operations of a scaled column 'e' to 'sum', which is a float8. */
+struct sql_expr *sql_scale_real(struct sql_program *p, const struct sql_expr *e,
+                                struct sql_expr *sum);
 
 /* --- history_sets.c. These change only plans that read a table with KEEP. --- */
 

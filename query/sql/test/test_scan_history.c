@@ -82,7 +82,7 @@ TEST(scan_history, a_query_that_needs_rows_warns_and_gives_the_reason)
         {"SELECT count(*) FROM r", "neither a time bucket nor"},
         {"SELECT k, max(ts) FROM r GROUP BY k", "neither a time bucket nor"},
         {"SELECT stddev(v)" ALL_TIME, "does not store stddev()"},
-        {"SELECT avg(v * 8)" ALL_TIME, "avg() of this expression"},
+        {"SELECT avg(v * v)" ALL_TIME, "avg() of this expression"},
         {"SELECT count(*)" ALL_TIME " AND v > 1", "tests the values of \"v\""},
         {"SELECT v FROM r ORDER BY ts DESC LIMIT 200", "needs single rows"},
         {"COPY (SELECT v FROM r) TO STDOUT", "needs single rows"},
