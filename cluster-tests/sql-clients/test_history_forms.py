@@ -92,6 +92,35 @@ class Forms(unittest.TestCase):
         for value in "f * -2", "1 / (f + 0.1)", "f * i", "f * 'NaN'", "f * 0", "f::int * 2":
             self.expect_short(select("min", value))
 
+    def test_to_char_of_the_time(self):
+        text = "SELECT to_char(ts, '{}'), sum(i) FROM t GROUP BY 1"
+        for template in "YYYY-MM", 'IYYY "SS" IW Dy', "MM-DD HH24:00", "AM":
+            self.expect_exact(text.format(template))
+        self.assertIn("may be inexact", self.ask("kept", text.format("HH24:MI"))[1])
+        for template in "SS", "YYYY TZ":
+            self.expect_short(text.format(template))
+
+    def test_optional_bounds(self):
+        text = ("SELECT count(*) FROM t WHERE (%(a)s::timestamptz IS NULL OR ts >= %(a)s)"
+                " AND (%(b)s > ts OR %(b)s::timestamptz IS NULL)")
+        for since in None, "2025-03-28":
+            for until in None, "2025-03-30":
+                self.expect_exact(text, {"a": since, "b": until})
+        self.expect_short(f"SELECT count(*) FROM t {SINCE} OR i > 0")
+
+    def test_a_join_with_periods_of_whole_days(self):
+        text = "SELECT since, count(ts), avg(f) FROM periods {} GROUP BY 1"
+        self.expect_exact(text.format("JOIN t ON ts >= since AND ts < until"))
+        self.expect_exact(text.format("LEFT JOIN t ON since <= ts AND until + 1 > ts"))
+        self.expect_short(text.format("JOIN t ON ts BETWEEN since AND until"))
+        self.expect_exact("SELECT since, (SELECT avg(f) FROM t WHERE ts >= since + interval '6h'"
+                          " AND ts < until) FROM periods")
+
+    def test_first_and_last_of_a_tag(self):
+        self.expect_exact("SELECT ts::date, first(id, ts), last(upper(id), ts) FROM t GROUP BY 1")
+        for condition in "true", "ts < '2025-03-29'", "id = 'c'":
+            self.expect_exact(f"SELECT last(id, ts) FROM t {SINCE} AND {condition}")
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -38,7 +38,7 @@ DECLARED = {"numeric(9, 2)", "date"}  # a table with such a column takes no new 
 BUCKETS = ["time_bucket('10 minutes', @)", "time_bucket('1 hour', @)", "time_bucket('1 day', @)",
            "time_bucket('90 minutes', @)", "time_bucket('1 day', @, 'Asia/Kolkata'::text)",
            "time_bucket('1 second', @)", "date_trunc('month', @)", "@::date",
-           "floor(extract(epoch FROM @) / 7200)"]
+           "floor(extract(epoch FROM @) / 7200)", "to_char(@, 'YYYY-MM-DD HH24')"]
 INEXACT = "may be inexact"
 EVIDENCE = ["answers from history", "answers from several levels", "warnings of history",
             "rows that became history"]
@@ -412,7 +412,8 @@ def query(h, t):
     conditions += [rng.choice(["host = 'd'", "host <> 'a'", "ascii(host) > 97"])] * h.chance(0.3)
     if keys and h.chance(0.1):
         return Compare(select([], keys, conditions).replace("SELECT", "SELECT DISTINCT"), t.name)
-    values = ["count(*)", "min(ts)", "max(ts)", *aggregates_of(t, column)]
+    values = ["count(*)", "min(ts)", "max(ts)", *aggregates_of(t, column),
+              "«last(host, ts)¦(array_agg(host ORDER BY ts DESC))[1]»"]
     if h.chance(0.2):
         conditions.append(f"{column} IS NOT NULL")
     else:

@@ -69,9 +69,9 @@ static void add_tags(struct splitter *s, struct sql_expr *e)
 static void group_by(void *context, struct sql_expr **at)
 {
     struct splitter *s = context;
-    s->failed |=
-        (sql_reads(s->program, s->source, *at) & SQL_READS_VALUE) != 0 ||
-        !sql_collect_buckets(s->program, *at, s->source->defined.items[0], &s->scan.buckets);
+    s->failed |= (sql_reads(s->program, s->source, *at) & SQL_READS_VALUE) != 0 ||
+                 !(s->scan.history.has_levels ? sql_collect_history_buckets : sql_collect_buckets)(
+                     s->program, *at, s->source->defined.items[0], &s->scan.buckets);
     add_tags(s, *at);
 }
 
@@ -326,6 +326,18 @@ static struct sql_expr *split_scaled(struct splitter *s, struct form form,
     return sql_expr_with(p, e, e->args);
 }
 
+/* Like split_plain(), for first() and last() of tags, which need only the times of each series. */
+static struct sql_expr *split_end_of_tags(struct splitter *s, const struct form *form,
+                                          const struct sql_expr *call)
+{
+    struct sql_expr *tags = call->args.items[0];
+    group_by(s, &tags);
+    const struct sql_pushed_aggregate *a =
+        add_partial(s, form->partial == AGGREGATE_FIRST ? AGGREGATE_MIN : AGGREGATE_MAX,
+                    call->args.items[1], false);
+    return sql_expr_with(s->program, call, sql_list_of(s->program, tags, a->value));
+}
+
 static struct sql_expr *split_form(struct splitter *s, const struct form *form,
                                    const struct sql_expr *call)
 {
@@ -333,7 +345,9 @@ static struct sql_expr *split_form(struct splitter *s, const struct form *form,
     if (e != NULL || !s->scan.history.has_levels || call->args.count == 0) {
         return e;
     }
-    return split_scaled(s, *form, call);
+    bool is_end_of_tags = call->args.count == 2 && is_time(s, call->args.items[1]) &&
+                          sql_reads_only_tags(s->program, s->source, call->args.items[0]);
+    return is_end_of_tags ? split_end_of_tags(s, form, call) : split_scaled(s, *form, call);
 }
 
 static void split_call(struct splitter *s, struct sql_plan_call *call)

@@ -160,6 +160,9 @@ struct sql_list sql_push_conditions(struct sql_program *p, struct sql_plan *scan
     struct sql_list rest = {0};
     for (uint32_t i = 0; i < conditions.count; i++) {
         struct sql_expr *e = conditions.items[i];
+        if (scan->scan.history.has_levels) {
+            e = sql_fold_optional_bound(p, scan->defined.items[0], e);
+        }
         struct sql_pushed *test = sql_take(p->arena, sizeof *test);
         const struct sql_expr *column = read_test(p, e, test);
         const struct sql_expr *local = column == NULL ? converted_time_of(scan, test) : NULL;

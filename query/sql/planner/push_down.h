@@ -134,6 +134,15 @@ void sql_push_distinct(struct sql_program *p, const struct sql_plan *distinct);
 /* For an aggregation that has only projections between itself and a UNION ALL. */
 void sql_push_into_union(struct sql_program *p, struct sql_plan *aggregation);
 
+/* --- history_times.c --- */
+
+/* Turns a condition such as "$1 IS NULL OR time >= $1" into a plain bound. Returns any other as it is. */
+struct sql_expr *sql_fold_optional_bound(struct sql_program *p, const struct sql_expr *time,
+                                         struct sql_expr *e);
+/* Like sql_collect_buckets(), but also for to_char() of the time and its comparison with a date. */
+bool sql_collect_history_buckets(struct sql_program *p, struct sql_expr *e,
+                                 const struct sql_expr *time, struct sql_list *buckets);
+
 /* --- push_rollups.c --- */
 
 /* Whether 'e' is a call of time_bucket() or date_bin() whose arguments are constant except for the
