@@ -90,6 +90,7 @@ class Results(AlertCase):
                 "value FROM u WHERE ts >= '{}' GROUP BY id HAVING stddev(v) > 0")
         self.sql(rule.format("2025-01-01"))
         self.message("spread", id="a")
+        self.sql("ALTER DATABASE defaultdb SET on_short_history = 'error'")  # rules ignore it
         self.sql("SELECT drop_chunks('u', timestamptz '2025-01-02')")
         failure = self.message("TidemarkRuleFailing", rule="spread")
         self.assertIn("leaves out the expired rows", failure["annotations"]["summary"])

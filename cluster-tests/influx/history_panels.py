@@ -148,6 +148,17 @@ class Panels(unittest.TestCase):
         self.assertEqual(self.node.run("scan", "kept.mem", "--from=2024-03-03T00:00:00Z").stderr,
                          self.node.run("scan", "whole.mem", "--from=2024-03-03T00:00:00Z").stderr)
 
+    def test_a_database_can_refuse_short_answers(self):
+        self.node.psql("ALTER DATABASE kept SET on_short_history = 'error'")
+        self.addCleanup(self.node.psql, "ALTER DATABASE kept RESET on_short_history")
+        response = web.request(self.node.https[0], "POST", "/query", b"", None,
+                               {"db": "kept", "q": INFLUXQL["95th percentile"]})
+        self.assertIn("leaves out the expired rows", response.json()["results"][0]["error"])
+        self.assertTrue(self.influxql(INFLUXQL["load"])[0])
+        _, body = self.node.http_sql("CREATE TABLE copied AS TABLE mem", database="kept")
+        self.assertIn("55000", str(body))
+        self.assertEqual(self.sql("SELECT to_regclass('copied')")[0], [[None]])
+
     def test_a_new_alert_warns_of_expired_rows(self):
         _, notices = self.sql("CREATE ALERT odd AS SELECT stddev(used) AS value FROM mem")
         self.assertIn("does not store stddev()", str(notices))

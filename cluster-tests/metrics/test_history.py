@@ -218,6 +218,14 @@ class History(unittest.TestCase):
                 with self.subTest(query, aggregates=aggregates):
                     self.expect_close(query, self.points(self.kept, query, 700), want)
 
+    def test_sql_can_refuse_a_short_answer_of_promql(self):
+        self.load([STEADY])
+        self.sql(f"ALTER DATABASE {self.kept} SET on_short_history = 'error'")
+        query = "stddev_over_time(steady_total[9d])"
+        _, body = self.nodes.http_sql(f"SELECT value FROM promql('{query}')", database=self.kept)
+        self.assertIn("55000", str(body))
+        self.assertTrue(self.points(self.kept, query))
+
     def test_a_session_can_turn_history_off(self):
         self.load([STEADY])
         query = f"SELECT value FROM promql('count_over_time(steady_total[1d] @ {END})')"

@@ -94,6 +94,7 @@ void continuous_turn_run(struct continuous_turn *t, struct sql_task *task, struc
     const struct sql_startup_parameter parameters[] = {{"database", t->rules[0]->database},
                                                        {"application_name", "continuous query"},
                                                        {"stale_reads", "off"},
+                                                       {"on_short_history", "warn"},
                                                        {"read_history", "off"},
                                                        {"statement_timeout", "10min"}};
     struct rule_store store;

@@ -101,6 +101,7 @@ static void run_task(struct sql_task *t)
                                                        {"application_name", "rule"},
                                                        {"default_transaction_read_only", "on"},
                                                        {"stale_reads", "off"},
+                                                       {"on_short_history", "warn"},
                                                        {"statement_timeout", timeout}};
     const struct sql_client client = rule_quiet_client(&run->error);
     const struct sql_language_work work = {bytes_str(r->query), true, run_query, run};

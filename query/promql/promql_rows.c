@@ -4,6 +4,7 @@
 #include "promql/promql_api.h"
 #include "promql/promql_attempts.h"
 #include "promql/promql_endpoints.h"
+#include "sql/core/sql_remarks.h"
 #include "sql/functions/sql_function.h"
 #include "sql/types/sql_jsonb.h"
 #include "sql/types/sql_time.h"
@@ -87,6 +88,10 @@ static void begin(struct sql_call *call, struct rows *r)
     *r = (struct rows){.arena = r->arena, .labels.null = true};
     struct evaluation v = {.request = read_request(call)};
     promql_run_attempts(&r->arena, evaluate, &v);
+    if (v.result.omission != NULL) {
+        sql_refuse_if_short(call->context, v.result.omission);
+        promql_check(call->context);
+    }
     r->series = v.result.series;
     bool was_paused = sql_guard_pause();
     send_notes(call->context, &v.result);

@@ -24,6 +24,17 @@ static struct remarks *remarks_of(const struct sql_context *c)
     return sql_find_deferred(c, release, NULL, NULL);
 }
 
+void sql_refuse_if_short(struct sql_context *c, const char *warning)
+{
+    const struct sql_settings *s = c->settings;
+    const char *value = s->setting != NULL ? s->setting(s->session, "on_short_history") : NULL;
+    if (value != NULL && strcmp(value, "error") == 0 && !sql_failed(c)) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", warning);
+        sql_hint(c, "Limit the query to recent times, or accept its result with SET "
+                    "on_short_history = 'warn'.");
+    }
+}
+
 void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf *text)
 {
     CHECK(text->size > 0);
@@ -31,6 +42,9 @@ void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf
     (void)snprintf(remark.text, sizeof remark.text, "%.*s", (int)text->size,
                    (const char *)text->data);
     buf_deinit(text);
+    if (kind == SQL_REMARK_INCOMPLETE) {
+        sql_refuse_if_short(c, remark.text);
+    }
     struct remarks *all = remarks_of(c);
     if (all == NULL) {
         all = mem_zalloc(sizeof *all);

@@ -27,7 +27,11 @@ static inline bool sql_remark_warns(const struct sql_remark *r)
     return r->kind == SQL_REMARK_INCOMPLETE || r->kind == SQL_REMARK_INEXACT;
 }
 
-/* Takes 'text'. A statement makes each remark once, and none beyond the limit. */
+/* Fails the statement with 'warning', which says what its result lacks, if the setting
+ * on_short_history asks for that. */
+void sql_refuse_if_short(struct sql_context *c, const char *warning);
+/* Takes 'text'. A statement makes each remark once, and none beyond the limit. SQL_REMARK_INCOMPLETE
+ * also goes to sql_refuse_if_short(). */
 void sql_remark_add(struct sql_context *c, enum sql_remark_kind kind, struct buf *text);
 /* Returns the oldest remark that was not taken yet, or NULL. */
 const struct sql_remark *sql_remark_take(struct sql_context *c);

@@ -291,6 +291,8 @@ static const struct sql_variable_definition definitions[] = {
      "The cap on the time of a statement, whatever statement_timeout is."},
     {"max_user_memory", "0", NULL, NULL, false,
      "The cap on the memory of all the user's statements on a node."},
+    {"on_short_history", "warn", read_mode, "warn|error", false,
+     "Whether a query warns or fails if it leaves out expired rows that have a history."},
     {"ordinary_keys", "auto", read_mode, "auto|on|off", false,
      "Whether a primary key with a timestamp makes an ordinary table, which refuses duplicates. "
      "The default is the setting of the table's database."},

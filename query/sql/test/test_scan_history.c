@@ -98,6 +98,13 @@ TEST(scan_history, a_query_that_needs_rows_warns_and_gives_the_reason)
         EXPECT_CONTAINS(session_run(c, cases[i][0]), "WARNING 01000");
         EXPECT_CONTAINS(c->message, cases[i][1]);
     }
+    PREPARE(c, "SET on_short_history = 'error'; DEALLOCATE p");
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        test_context("%s", cases[i][0]);
+        if (strstr(cases[i][0], "CREATE") == NULL) {
+            EXPECT_CONTAINS(session_run(c, cases[i][0]), "55000");
+        }
+    }
     session_fixture_close(&f);
 }
 
@@ -173,6 +180,20 @@ TEST(scan_history, the_right_to_read_a_table_includes_its_history)
     struct session_client *c = open_expired(&f, REPLACING_TABLE);
     become_reader(&f);
     EXPECT_RUN(c, "SELECT max(v)" ALL_TIME, NOTICE "180");
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, the_default_of_a_user_refuses_only_short_answers)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    become_reader(&f);
+    PREPARE(c, "ALTER USER ann SET on_short_history = 'error'");
+    session_disconnect(c);
+    session_connect_as(c, &f.node, "ann");
+    EXPECT_CONTAINS(session_run(c, "SELECT count(*) FROM r"), "55000");
+    EXPECT_RUN(c, "SELECT max(v) FROM r WHERE ts > '2023-08-01 01:00Z'", WARNING NOTICE "180");
+    EXPECT_RUN(c, "SET read_history = off; SELECT count(*) FROM r", "SET\n116");
     session_fixture_close(&f);
 }
 
