@@ -116,6 +116,25 @@ class Keep(fixture.ClientTest):
         self.query(f"ALTER DATABASE {self.database} {KEEP}")
         self.assertIn("1d FOREVER", self.query("SHOW CREATE TABLE water"))
 
+    def test_a_shorter_policy_of_influxql_spares_a_table_with_its_own_keep(self):
+        self.fill()
+        self.query("ALTER TABLE water KEEP ROWS FOREVER")
+        before = self.retentions()["water"]
+        statement = f"ALTER+RETENTION+POLICY+autogen+ON+{self.database}+DURATION+10d"
+        web.post(self.cluster.https[self.node], f"/query?q={statement}", "").check()
+        self.assertLessEqual({"air": "10d", "water": before}.items(), self.retentions().items())
+
+    def test_restore_names_the_shorter_default_that_it_leaves(self):
+        self.fill()
+        before = self.retentions()
+        self.query("CHECKPOINT")
+        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 30d")
+        told = self.run_program("psql", "-Xc", f"RESTORE DATABASE {self.database}", self.dsn)
+        self.assertEqual(self.retentions(), before)
+        self.query("CREATE TABLE later (ts timestamptz PRIMARY KEY, v int)")
+        self.assertEqual(told.stderr.count("still get a retention of 30d"),
+                         int(self.retentions()["later"] == "30d"))
+
     def test_a_table_without_levels_is_dumped_expires_and_is_restored(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         self.fill()

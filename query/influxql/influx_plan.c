@@ -269,15 +269,24 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
     if (code != ERR_OK) {
         return code;
     }
+    bool shortens =
+        q->duration_ms > 0 && (d->retention_ms == 0 || q->duration_ms < d->retention_ms);
+    bool spares_table = false;
     const struct table *t = NULL;
     for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
-        if (t->retention_ms == d->retention_ms) {
+        if (t->retention_ms != d->retention_ms) {
+            continue;
+        }
+        if (shortens && t->declared.history.is_own && !table_has_history(t)) {
+            spares_table = true; /* nothing would remain of rows that its own policy retains */
+        } else {
             alter_table(plan, t, q->duration_ms);
         }
     }
-    bool shortens =
-        q->duration_ms > 0 && (d->retention_ms == 0 || q->duration_ms < d->retention_ms);
-    if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
+    if (spares_table) {
+        plan->warning = "older rows will expire, except in tables that have their own KEEP without "
+                        "history; change those in SQL with ALTER TABLE ... KEEP";
+    } else if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
         plan->warning = "rows that were written to other policies share these tables, and expire "
                         "too; " POLICY_ADVICE;
     } else if (shortens && has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_5) {

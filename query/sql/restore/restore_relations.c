@@ -72,6 +72,28 @@ static bool put_back_history(struct table *t, const struct field_map *map)
     return true;
 }
 
+/* KEEP without levels sets a database's default before it commits, so the kept checkpoint may
+ * already have the shorter default, and the earlier one is unknown. */
+static void tell_of_default(struct restorer *r, const struct table *old, const struct table *live)
+{
+    const struct database *then =
+        catalog_find_database(r->source.catalog, bytes_str(old->database));
+    const struct database *now =
+        catalog_find_database(r->x->context->catalog, bytes_str(live->database));
+    if (!restore_is_of_database(r) || r->has_told_of_default || then == NULL || now == NULL ||
+        now->history.level_count > 0 || now->retention_ms != live->retention_ms ||
+        then->retention_ms != now->retention_ms) {
+        return;
+    }
+    struct buf period = {0};
+    sql_print_period(now->retention_ms, &period);
+    RESTORE_WARN(r,
+                 "later tables of database \"%s\" still get a retention of %s: change that with "
+                 "ALTER DATABASE ... SET RETENTIONS",
+                 now->name, sql_keep_buf(r->x->arena, &period));
+    r->has_told_of_default = true;
+}
+
 static bool put_back_retention(struct restorer *r, struct restore_item *item, struct table *t)
 {
     const struct table *old = item->old;
@@ -79,6 +101,7 @@ static bool put_back_retention(struct restorer *r, struct restore_item *item, st
     bool starts_later = t->retention_ms > 0 && old->retention_start_ms > t->retention_start_ms &&
                         old->retention_start_ms > sql_now_ms(r->x->context);
     if (is_longer) {
+        tell_of_default(r, old, t);
         item->cutoff_ms = t->time_floor > INT64_MIN ? table_time_ms(t, t->time_floor) : 0;
         t->retention_ms = old->retention_ms;
     }

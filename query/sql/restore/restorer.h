@@ -67,8 +67,9 @@ struct restorer {
     const struct restore_tree *tree;
     const char *old_database;
     const char *database;
-    uint64_t relation_id;  /* finds a relation that had another name in a checkpoint; 0: none */
-    uint64_t first_new_id; /* the next table id when the statement began */
+    uint64_t relation_id;     /* finds a relation that had another name in a checkpoint; 0: none */
+    uint64_t first_new_id;    /* the next table id when the statement began */
+    bool has_told_of_default; /* of the shorter retention that later tables get */
     struct kept_list kept;
     struct restore_source source;
     struct sql_arena *old_arena; /* its context has the catalog of the source */

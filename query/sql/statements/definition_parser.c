@@ -148,8 +148,9 @@ uint64_t sql_parse_period(struct sql_parser *p)
     } else if (!duration_parse(token.text, rules, &ms)) {
         sql_fail_at(p->arena->context, token.position, SQLSTATE_INVALID_PARAMETER_VALUE,
                     "invalid period \"%.40s\"", token.text);
-        sql_hint(p->arena->context, "Write a number and one of the units ms, s, m, h, d, w, "
-                                    "mon and y, such as 30d. 0 keeps rows for ever.");
+        sql_hint(p->arena->context,
+                 "Write a number and one of the units ms, s, m, h, d, w, "
+                 "mon and y, such as 30d. For no limit, write FOREVER in KEEP, or else 0.");
         return 0;
     }
     /* Check the original text for a capital M, because the lexer lowercases an unquoted unit. */

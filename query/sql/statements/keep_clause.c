@@ -203,10 +203,11 @@ void keep_tell_of_shortening(struct sql_execution *x, const struct history_polic
 void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms)
 {
     if (retention_ms > 0) {
-        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
-                           "the rows of \"%.63s\" still expire, and now leave no history. ALTER "
-                           "TABLE ... SET RETENTIONS 0 keeps them",
-                           name);
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "the rows of \"%.63s\" still expire, and now leave no history. KEEP ROWS "
+            "FOREVER retains them",
+            name);
     }
 }
 
