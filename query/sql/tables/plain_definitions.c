@@ -10,8 +10,8 @@
 #include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
-#include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/alteration.h"
 
 bool is_plain_column(struct sql_context *c, const struct column_clause *column, uint32_t precision)

@@ -10,8 +10,8 @@
 #include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/row_changes.h"
 #include "sql/dml/row_editor.h"
-#include "sql/tables/expiring_rows.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
 
 void sql_notify(const struct sql_execution *x, const char *format, ...)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The warnings about a shorter retention, and about the unit M. */
-#include "sql/tables/expiring_rows.h"
+#include "sql/transaction/relations/expiring_rows.h"
 
 #include "sql/test/views_fixture.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tells the user which committed rows a shorter retention expires. The rows are counted before the
  * change, since they may expire at once, and reported when it has succeeded. */
-#ifndef TIDEMARK_SQL_TABLES_EXPIRING_ROWS_H
-#define TIDEMARK_SQL_TABLES_EXPIRING_ROWS_H
+#ifndef TIDEMARK_SQL_TRANSACTION_RELATIONS_EXPIRING_ROWS_H
+#define TIDEMARK_SQL_TRANSACTION_RELATIONS_EXPIRING_ROWS_H
 
 #include "sql/session/sql_statement_kind.h"
 

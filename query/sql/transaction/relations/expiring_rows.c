@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counts the rows and buckets that are older than a new retention. */
-#include "sql/tables/expiring_rows.h"
+#include "sql/transaction/relations/expiring_rows.h"
 
 #include <inttypes.h>
 #include <stdio.h>
