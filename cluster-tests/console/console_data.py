@@ -132,7 +132,8 @@ class Charts(Page):
             " TAGS (k text NOT NULL) PRIMARY TAGS (k)",
             "INSERT INTO kiln SELECT now() - n * interval '3 hours',"
             " CASE n WHEN 1600 THEN 180 ELSE 55 END, 'a' FROM generate_series(1, 3200) n",
-            "ALTER TABLE kiln KEEP ROWS FOR 20d, 12h FOR 5y",
+            "ALTER TABLE kiln ADD note text",
+            "ALTER TABLE kiln KEEP ROWS FOR 20d, 12h FOR 5y EXCEPT (note)",
             "SELECT drop_chunks('kiln', interval '20 days')"])
         self.open()
         self.explore("kiln")
@@ -148,6 +149,7 @@ class Charts(Page):
             shoot(f"history-{days}")
         self.open("#tables")
         page.find("#databases td", "12h history: 1825d")
+        page.find("#databases td", 'omits all aggregates of "note"')
 
     def test_axes_follow_the_calendar_of_the_chosen_zone(self):
         def chart(start, end, step, suffix=""):

@@ -24,6 +24,20 @@ def explain_reach(run, name, start, end):
             run.told([summary_name], OFFSET)
 
 
+def note_announcements(run, name):
+    """A warning may say that history has no sums of a column, or no groups by job."""
+    table = run.db.tables[name]
+    if not table.history:
+        return
+    omits = f'the history of "{name}" omits'
+    table.history.announced |= {c.lineage for field, c in table.columns.items()
+                                if c.type == "numeric" and run.told([field], f"{omits} sum")}
+    if not table.kind.has_tags:
+        run.told([field for field, c in table.columns.items() if c.type.startswith("int")],
+                 f"{omits} groups")
+        table.history.announced |= {"job"} if run.told(["job"], f"{omits} groups") else set()
+
+
 def is_large(before, after):
     kept = {row.id: row for row in after.rows}
     count = sum(kept.get(row.id) != row for row in before.rows)
@@ -469,4 +483,5 @@ class Expire(Step):
             f" WHERE time < '{timestamp(end)}' LIMIT 1) old").rows)
         retain(None)
         run.told([self.table], "will expire")
+        note_announcements(run, self.table)
         follow_expiry(run, self.table, end, cutoff)

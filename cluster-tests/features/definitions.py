@@ -3,6 +3,7 @@
 
 import changes
 import clients
+from changes import note_announcements
 from model import KINDS, TYPES, WIDTHS, Column, Database, History, Table, View, new_id
 from step import COLUMNS, Step, step
 
@@ -13,15 +14,6 @@ def begin_history(run, table, levels):
     table.history = table.history or History(table.rows, WIDTHS[levels[0]])
     table.history.levels = levels
     run.note(table, "history")
-
-
-def note_announcements(run, name):
-    """A warning may say that history has no aggregates of a column, or none by job."""
-    table = run.db.tables[name]
-    lacking = {field: c.lineage for field, c in table.columns.items() if c.type == "numeric"}
-    lacking |= {} if table.kind.has_tags else {"job": "job"}
-    table.history.announced |= {key for field, key in lacking.items()
-                                if run.told([field], "history")}
 
 
 def explain_rules(run, *names):
@@ -206,8 +198,7 @@ class AddColumn(OfColumn):
             for holder in (table, *table.summaries()):
                 holder.rows = [row if holder is not table and row.time < holder.frozen_until
                                else row.having(column.lineage, self.default) for row in holder.rows]
-        if table.history:
-            note_announcements(run, self.table)
+        note_announcements(run, self.table)
 
     def facts(self):
         return super().facts() | ({"rewrite"} if self.default else set())

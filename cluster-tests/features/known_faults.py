@@ -45,10 +45,6 @@ FAULTS = [
     Fault("late-view", "wrong 6", "A view that is created after an expiry is short in silence.",
           VIEW, {"CreateView", "only stored rows"}),
     # --- history: queries ---
-    Fault("numeric-sums", "tools 2, wrong 1", "KEEP stores no sum of a numeric, and is silent.",
-          "history does not answer", {"of numeric"}),
-    Fault("mixed-devices", "wrong 1", "KEEP mixes the devices of a hypertable, and is silent.",
-          "history does not answer", {"tagless hypertable", "by job"}),
     Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",
           "a wrong answer", {"without the stored rows of frozen buckets"}),
     Fault("late-samples", "storage 9", "PromQL counts either a frozen bucket or its late samples.",

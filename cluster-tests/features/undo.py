@@ -8,7 +8,7 @@ import os
 import re
 
 import restored
-from changes import Delete, DropChunks, Expire, Truncate, Write
+from changes import Delete, DropChunks, Expire, Truncate, Write, note_announcements
 from definitions import Drop, begin_history
 from run import GAP, QUOTAS, Astray, index_of
 from step import Step, step
@@ -261,6 +261,7 @@ class Judge:
                 source.has_sites, source.kind.constants):
             raise Astray("the model has no table with the fields of two kinds")
         run.note(table, "RESTORE")
+        note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
         self.explain_warnings(name, outcome, taken)
         if not self.statement.label and not self.statement.new:

@@ -12,7 +12,7 @@ const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', '
   ['Retention'], ['Lag', 'number'], [element('span.unseen', 'Actions'), 'number']];
 const SIZES = 'SELECT relname, n_live_tup, pg_total_relation_size(relid) AS bytes FROM pg_stat_user_tables';
 const BUCKETS = `SELECT relname, stored_buckets AS n_live_tup, size_bytes AS bytes, 1000 * extract(epoch FROM lag) AS lag_ms,
-  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total FROM pg_stat_materialized_views
+  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total, omits FROM pg_stat_materialized_views
   ORDER BY bucket_width`;
 const DISK = 'SELECT kind, sum(bytes) AS bytes FROM pg_stat_disk GROUP BY kind ORDER BY 2 DESC, 1';
 const DISK_COLUMNS = [['Used by', 'subject'], ['Size', 'number'], ['Share', 'number']];
@@ -44,8 +44,10 @@ function retentionOf(subject, sizes) {
 
 // A level of history is named after its table and its width, as in air@1h.
 function levelsOf({ name }, tables, sizes) {
-  return [...sizes.values()].filter(({ relname }) => relname.replace(/@\w+$/, '') === name && !tables.has(relname))
-    .map(level => element('div.muted', `${level.relname.slice(name.length + 1)} history: `, retentionOf({}, level)));
+  const levels = [...sizes.values()].filter(({ relname }) => relname.replace(/@\w+$/, '') === name && !tables.has(relname));
+  const lines = levels.map(level => element('div.muted', `${level.relname.slice(name.length + 1)} history: `, retentionOf({}, level)));
+  const omits = levels.length > 0 && levels[0].omits;
+  return omits ? [...lines, Object.assign(element('div.muted', `omits ${clip(omits, 60)}`), { title: omits })] : lines;
 }
 
 function lagOf({ lag_ms: lag, fill_series_done: done, fill_series_total: total }) {

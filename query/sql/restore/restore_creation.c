@@ -124,7 +124,7 @@ static void create_table(struct restorer *r, const struct restore_item *item)
         }
         f->sequence_id = live != NULL ? table_relation_id(live) : 0;
     }
-    (void)put_new(r, t, id);
+    keep_tell_of_omissions(r->x, put_new(r, t, id), item->old);
 }
 
 void restore_create(struct restorer *r, struct restore_item *item)

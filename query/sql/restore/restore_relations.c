@@ -3,6 +3,7 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/field_map.h"
 #include "sql/statements/definitions.h"
+#include "sql/statements/keep_clause.h"
 #include "sql/transaction/sql_relations.h"
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/table_edit.h"
@@ -148,7 +149,7 @@ static void adapt_table(struct restorer *r, struct adaptation *a, const struct t
         bool is_changed = is_first && put_back_retention(r, a->item, t);
         is_changed |= is_first && put_back_history(t, &map);
         if (is_changed || a->added_count > 0) {
-            (void)sql_relation_put(r->x, live, t, NULL);
+            keep_tell_of_omissions(r->x, sql_relation_put(r->x, live, t, NULL), live);
         } else {
             table_unref(t);
         }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The virtual tables that list materialized views. */
 #include "sql/catalog/sql_bucket_tables.h"
+#include "sql/describe/history_omissions.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/rollups/rollups.h"
 #include "sql/types/sql_time.h"
@@ -118,6 +119,7 @@ static void fill_statistics(struct sql_row *r)
                           sql_interval_value(
                               r->arena, (struct sql_interval){o->months, o->days, o->micros, 0}));
         }
+        sql_row_text(r, "omits", history_omissions_text(r->arena, sql_history_table(c, view)));
         set_status(r, view, &status);
         sql_row_add(r);
     }
@@ -133,7 +135,7 @@ static const struct sql_virtual_table tables[] = {
      "retention:interval size_bytes:int8 stored_buckets:int8 dirty_buckets:int8 lag:interval "
      "expiry_delay:interval frozen_until:timestamptz stored_until:timestamptz "
      "fill_series_done:int8 fill_series_total:int8 retention_start:timestamptz "
-     "start_offset:interval",
+     "start_offset:interval omits:text",
      fill_statistics},
 };
 const struct sql_virtual_set sql_rollup_tables = {tables, SQL_COUNT(tables), true};

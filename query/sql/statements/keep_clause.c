@@ -9,8 +9,10 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/core/sql_strings.h"
+#include "sql/describe/history_omissions.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/parser/sql_print.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/sql_relations.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/table_role.h"
@@ -200,6 +202,26 @@ void keep_tell_of_shortening(struct sql_execution *x, const struct history_polic
     }
 }
 
+void keep_tell_of_omissions(struct sql_execution *x, const struct table *t,
+                            const struct table *known)
+{
+    static const char *const reasons[] = {
+        [OMISSION_SUMS] = "it has only count, first and last of a long numeric or an interval. "
+                          "Before rows expire, change the type to float8, bigint or numeric(18, s)",
+        [OMISSION_GROUPS] =
+            "a hypertable without primary tags mixes all devices. If a column names the device, "
+            "run ALTER TABLE ... SET (tsdb.segmentby = ...) before rows expire",
+    };
+    for (enum history_omission i = 0; t != NULL && i < SQL_COUNT(reasons); i++) {
+        const char *omitted = history_omission_text(x->arena, t, known, i);
+        if (omitted != NULL) {
+            sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                               "the history of \"%.63s\" omits %s, because %s", t->name, omitted,
+                               reasons[i]);
+        }
+    }
+}
+
 void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms)
 {
     if (retention_ms > 0) {
@@ -252,13 +274,46 @@ static bool propose(struct sql_execution *x, const char *name, const struct keep
 static void tell_of_tables(struct sql_execution *x, const struct catalog *before, const char *name,
                            const struct keep_clause *k)
 {
+    struct sql_list ordinary = {0};
     const struct table *t = NULL;
     for (size_t at = 0; (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
         if (remark_on(t, k) != NULL) {
             sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "table \"%.63s\" %s",
                                t->name, remark_on(t, k));
         }
+        if (history_follows_database(t)) {
+            struct table kept = *t;
+            kept.declared.history = k->policy;
+            keep_tell_of_omissions(x, &kept, NULL);
+        } else if (table_is_base_table(t) && table_has_row_ids(t)) {
+            sql_list_add(x->arena, &ordinary, sql_string(x->arena, bytes_str(t->name)));
+        }
     }
+    if (ordinary.count > 0 && (k->rows_ms > 0 || k->policy.level_count > 0)) {
+        sql_session_notice(
+            x->session, "WARNING", SQLSTATE_WARNING,
+            "KEEP skips ordinary tables, so the rows of %s do not expire and get no history. If "
+            "such a table holds a time series, convert it with create_hypertable()",
+            history_omitted_names(x->arena, ordinary));
+    }
+}
+
+/* Returns the warnings about rows that are older than the last level. Counting can take long, so it
+ * precedes the change, where the user can still cancel. */
+static struct sql_list describe_old_rows(struct sql_execution *x, const struct catalog *before,
+                                         const char *name, const struct keep_clause *k)
+{
+    struct sql_list warnings = {0};
+    const struct table *t = NULL;
+    for (size_t at = 0; sql_continue(x->context) &&
+                        (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
+        const char *warning =
+            history_follows_database(t) ? expiring_rows_beyond_history(x, t, &k->policy) : NULL;
+        if (warning != NULL) {
+            sql_list_add(x->arena, &warnings, sql_string(x->arena, bytes_str(warning)));
+        }
+    }
+    return warnings;
 }
 
 /* --- a database without levels, for which no single command exists --- */
@@ -335,6 +390,7 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         keep_only_rows(x, before, name, k);
         return;
     }
+    struct sql_list old_rows = describe_old_rows(x, before, name, k);
     if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context))) {
         return;
     }
@@ -348,6 +404,9 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
     }
     if (d != NULL) {
         keep_tell_of_shortening(x, &d->history, k);
+    }
+    for (uint32_t i = 0; i < old_rows.count; i++) {
+        expiring_rows_report(x, old_rows.items[i]);
     }
     tell_of_tables(x, before, name, k);
 }

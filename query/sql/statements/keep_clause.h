@@ -32,6 +32,10 @@ void keep_tell_of_start(struct sql_execution *x, const struct keep_clause *k);
 /* Warns of each level that 'k' keeps for less time than 'old'. */
 void keep_tell_of_shortening(struct sql_execution *x, const struct history_policy *old,
                              const struct keep_clause *k);
+/* Warns of what the history of 't' omits, unless its earlier definition 'known' did so too. Both
+ * may be NULL. */
+void keep_tell_of_omissions(struct sql_execution *x, const struct table *t,
+                            const struct table *known);
 /* Says that the rows of the table or database 'name' still expire after DROP HISTORY. */
 void keep_tell_of_drop(struct sql_execution *x, const char *name, uint64_t retention_ms);
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k);

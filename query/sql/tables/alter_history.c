@@ -5,6 +5,7 @@
 #include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
 #include "sql/statements/keep_clause.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/history.h"
 
 /* At most one field is set. None: DROP HISTORY. */
@@ -99,12 +100,18 @@ static void run_keep(struct table_draft *d, const struct keep_clause *k)
         if (table_draft_put(d) != NULL && has_changed) {
             keep_tell_of_start(d->x, k);
         }
-    } else if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) != NULL &&
-               has_changed) {
+        return;
+    }
+    if (sql_relation_put(d->x, d->before, table_ref(t), d->authority) == NULL) {
+        return;
+    }
+    if (has_changed) {
         keep_tell_of_start(d->x, k);
         keep_tell_of_shortening(d->x, &d->before->declared.history, k);
         tell_of_columns(d);
     }
+    keep_tell_of_omissions(d->x, t, NULL);
+    expiring_rows_report(d->x, expiring_rows_beyond_history(d->x, d->before, &k->policy));
 }
 
 static void run_drop(struct table_draft *d)

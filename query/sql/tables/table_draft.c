@@ -10,6 +10,7 @@
 #include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/row_changes.h"
 #include "sql/dml/row_editor.h"
+#include "sql/statements/keep_clause.h"
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
@@ -299,6 +300,7 @@ const struct table *table_draft_put(struct table_draft *d)
         return NULL;
     }
     expiring_rows_report(d->x, expiring);
+    keep_tell_of_omissions(d->x, t, d->before);
     if (d->notice != NULL) {
         sql_notify(d->x, "%s", d->notice);
     }

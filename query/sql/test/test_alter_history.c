@@ -91,7 +91,7 @@ TEST(alter_history, a_rewrite_converts_numbers_and_restarts_the_rest)
         {"ALTER TABLE r ALTER v TYPE float8, ADD w int DEFAULT 1", "ALTER TABLE"},
         {TOTALS("sum(v), max(v), sum(w)"), "100736|100000|116"},
         {"ALTER TABLE r ALTER k TYPE int USING 1", "ERROR 2BP01"},
-        {"ALTER TABLE r DROP k", "WARNING 01000\nALTER TABLE"},
+        {"ALTER TABLE r DROP k", "WARNING 01000\nWARNING 01000\nALTER TABLE"},
         {TOTALS("sum(v)"), "100736"},
         {"ALTER TABLE r ALTER v TYPE float8 USING v * 2", "WARNING 01000\nALTER TABLE"},
         {TOTALS("count(*), sum(v)"), "737|232"},

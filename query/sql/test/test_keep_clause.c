@@ -67,3 +67,26 @@ TEST(keep_clause, a_database_covers_later_tables_without_their_own_policy)
     EXPECT_RUN(c, "SELECT relname FROM pg_stat_materialized_views", "");
     session_fixture_close(&f);
 }
+
+TEST(keep_clause, it_counts_the_rows_that_are_older_than_the_last_level)
+{
+    struct session_fixture f;
+    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, "SELECT");
+    PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOR 5d, 1d FOR 10d");
+    EXPECT_CONTAINS(c->message, "701 rows of \"r\" older than 10d will expire and leave no");
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 1d, 1h FOR 5d, 1d FOR 11d");
+    EXPECT_CONTAINS(c->message, "697 rows of \"r\" older than 11d will expire and leave no");
+    EXPECT_RUN(c, "ALTER TABLE r KEEP ROWS FOR 1d, 1h FOR 5d, 1d FOR 1y",
+               "NOTICE 00000\nALTER TABLE");
+    session_fixture_close(&f);
+}
+
+TEST(keep_clause, a_database_names_its_ordinary_tables)
+{
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open_at(&f, 5);
+    PREPARE(c, "CREATE TABLE o (n serial); CREATE TABLE p (n int); CREATE VIEW w AS TABLE o");
+    PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER");
+    EXPECT_CONTAINS(c->message, "the rows of \"o\", \"p\" do not expire and get no history");
+    session_fixture_close(&f);
+}

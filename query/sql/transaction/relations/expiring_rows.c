@@ -3,11 +3,11 @@
 #include "sql/transaction/relations/expiring_rows.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/text/duration.h"
 #include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
+#include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/query/scan.h"
@@ -74,7 +74,7 @@ static struct tally count_before(struct sql_execution *x, uint64_t table_id, int
 }
 
 static struct tally count_expiring(struct sql_execution *x, const struct table *before,
-                                   const struct table *after)
+                                   uint64_t retention_ms)
 {
     struct table shortened = *(table_is_rollup(before) ? before->store : before);
     if (table_has_row_ids(&shortened) || table_time_unit_ns(&shortened) == 0) {
@@ -82,9 +82,18 @@ static struct tally count_expiring(struct sql_execution *x, const struct table *
          * unit. */
         return (struct tally){0};
     }
-    shortened.retention_ms = after->retention_ms;
+    shortened.retention_ms = retention_ms;
     shortened.retention_start_ms = 0;
     return count_before(x, before->id, table_floor_at(&shortened, sql_now_ms(x->context)));
+}
+
+static const char *amount_text(struct sql_arena *a, struct tally tally, const char *noun)
+{
+    if (tally.count == 0) {
+        return sql_printf(a, "all %ss", noun);
+    }
+    return sql_printf(a, "%s%" PRIu64 " %s%s", tally.is_complete ? "" : "at least ", tally.count,
+                      noun, tally.count == 1 ? "" : "s");
 }
 
 static const char *advise_restore(struct sql_execution *x, const struct table *t)
@@ -107,26 +116,39 @@ const char *expiring_rows_describe(struct sql_execution *x, const struct table *
     if (after->retention_ms == 0 || !is_shorter || sql_failed(x->context)) {
         return NULL;
     }
-    struct tally tally = count_expiring(x, before, after);
+    struct tally tally = count_expiring(x, before, after->retention_ms);
     if (tally.count == 0 && tally.is_complete) {
         return NULL;
     }
-    char amount[32] = "all";
-    if (tally.count > 0) {
-        (void)snprintf(amount, sizeof amount, "%s%" PRIu64, tally.is_complete ? "" : "at least ",
-                       tally.count);
+    char period[DURATION_TEXT_SIZE];
+    return sql_printf(
+        x->arena,
+        "%s of \"%.63s\" older than %s will expire%s. A longer retention does not "
+        "bring expired data back%s",
+        amount_text(x->arena, tally, table_is_rollup(before) ? "bucket" : "row"), before->name,
+        duration_print(after->retention_ms, period),
+        after->retention_start_ms > sql_now_ms(x->context) ? " when the retention starts" : "",
+        advise_restore(x, before));
+}
+
+const char *expiring_rows_beyond_history(struct sql_execution *x, const struct table *t,
+                                         const struct history_policy *policy)
+{
+    uint64_t last_ms =
+        policy->level_count > 0 ? policy->levels[policy->level_count - 1].retention_ms : 0;
+    if (last_ms == 0 || sql_failed(x->context)) {
+        return NULL;
+    }
+    struct tally tally = count_expiring(x, t, last_ms);
+    if (tally.count == 0 && tally.is_complete) {
+        return NULL;
     }
     char period[DURATION_TEXT_SIZE];
-    char *warning = sql_new(x->arena, SQL_ERROR_TEXT_SIZE, 1);
-    (void)snprintf(warning, SQL_ERROR_TEXT_SIZE,
-                   "%s %s%s of \"%.63s\" older than %s will expire%s. A longer retention does not "
-                   "bring expired data back%s",
-                   amount, table_is_rollup(before) ? "bucket" : "row", tally.count == 1 ? "" : "s",
-                   before->name, duration_print(after->retention_ms, period),
-                   after->retention_start_ms > sql_now_ms(x->context) ? " when the retention starts"
-                                                                      : "",
-                   advise_restore(x, before));
-    return warning;
+    return sql_printf(
+        x->arena,
+        "%s of \"%.63s\" older than %s will expire and leave no history, because no level is kept "
+        "that long. To prevent that, lengthen the last level before expiry begins",
+        amount_text(x->arena, tally, "row"), t->name, duration_print(last_ms, period));
 }
 
 void expiring_rows_report(struct sql_execution *x, const char *warning)

@@ -5,12 +5,16 @@
 #define TIDEMARK_SQL_TRANSACTION_RELATIONS_EXPIRING_ROWS_H
 
 #include "sql/session/sql_statement_kind.h"
+#include "tsdb/catalog/table.h"
 
 /* Returns the warning for a retention change of a table or materialized view, in the statement's
  * arena, or NULL if no additional rows expire. Never fails the statement. */
 const char *expiring_rows_describe(struct sql_execution *x, const struct table *before,
                                    const struct table *after);
-/* Sends the result of expiring_rows_describe(), unless it is NULL or the statement has failed. */
+/* The same for the rows of 't' that are older than the last level of 'policy'. */
+const char *expiring_rows_beyond_history(struct sql_execution *x, const struct table *t,
+                                         const struct history_policy *policy);
+/* Sends such a warning, unless it is NULL or the statement has failed. */
 void expiring_rows_report(struct sql_execution *x, const char *warning);
 
 #endif
