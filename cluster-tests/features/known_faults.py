@@ -61,8 +61,6 @@ FAULTS = [
           "a dropped table is not reported", set()),
     Fault("empty-source", "storage 7", "The KEEP of a new, empty table is preferred to the DROP.",
           "an empty table is preferred to a dropped one", set()),
-    Fault("except-checkpoint", "storage 3", "EXCEPT removes history, and keeps no checkpoint.",
-          "no checkpoint", {"after Keep"}),
     Fault("update-checkpoint", "storage 7", "An UPDATE of most of a small table keeps none.",
           "no checkpoint", {"after Update"}),
     Fault("delete-checkpoint", "storage 7", "A DELETE by a value of most of a table keeps none.",

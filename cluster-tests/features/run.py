@@ -17,6 +17,7 @@ OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows
 # leaves cold rows unread.
 VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
                       r"|(?<=older than )\d\w*|^[\w ]+(?= of .* will expire)")
+LOST_BUCKETS = ". This affects "  # the rest of such a warning leaves cold buckets uncounted
 
 
 class Finding(Exception):
@@ -103,7 +104,8 @@ class Run:
         self.script.sent += [f"  WARNING: {text}" for text in reply.warnings]
         self.script.sent += [f"  ERROR: {reply.error}"] * bool(reply.error)
         self.script.transcript.append((self.step, sorted(map(repr, reply.rows)), sorted(
-            {VOLATILE.sub("_", text) for text in [reply.error, *reply.warnings]})))
+            {VOLATILE.sub("_", text.partition(LOST_BUCKETS)[0])
+             for text in [reply.error, *reply.warnings]})))
         if reply.error and not may_fail:
             self.fail("an error", reply.error, reply.error.split(":")[0])
         return reply

@@ -251,6 +251,28 @@ class Keep(fixture.ClientTest):
         self.assertNotIn("have expired", self.messages("RESTORE TABLE water"))
         self.assertEqual(self.query(total), "200")
 
+    def test_whatever_removes_history_counts_it_and_keeps_a_checkpoint(self):
+        keep = "KEEP ROWS FOR 100y, 1h FOREVER"
+        for name, change, cause in (
+                ("a", f"{keep} EXCEPT (v)", "drop history"),
+                ("b", f"{keep} EXCEPT (v) \\; ALTER TABLE b {keep}", "drop history"),
+                ("c", "ALTER v TYPE int8 USING v * 2", "rewrite"),
+                ("d", "SET (tsdb.segmentby = 'v')", "rewrite")):
+            with self.subTest(change):
+                self.query(f"""CREATE TABLE {name} (ts timestamptz, k text, v int)
+                    WITH (tsdb.hypertable, tsdb.segmentby = 'k'); ALTER TABLE {name} {keep};
+                    INSERT INTO {name} SELECT to_timestamp({DAY} + i * 1800), 'a', 2
+                    FROM generate_series(0, 47) i""")
+                self.query(f"SELECT drop_chunks('{name}', timestamptz '2024-01-02Z')")
+                self.query("CHECKPOINT")
+                self.assertRegex(self.messages(f"ALTER TABLE {name} {change}"),
+                                 "24 frozen buckets before 2024-01-02.* RESTORE TABLE ... AS")
+                self.assertRegex(self.query("SHOW CHECKPOINTS"),
+                                 rf"{cause}.*\b{self.database}\.{name}\b")
+                self.query(f"RESTORE TABLE {name} AS old_{name}")
+                self.assertEqual(self.query(
+                    f"SELECT k, sum(v) FROM old_{name} WHERE ts > '-infinity' GROUP BY k"), "a|96")
+
 
 if __name__ == "__main__":
     fixture.main()

@@ -10,6 +10,7 @@
 #include "tsdb/effect/effect_reader.h"
 #include "tsdb/kept/kept_rows.h"
 #include "tsdb/rollup/rollup_hooks.h"
+#include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
 
 enum {
@@ -117,6 +118,28 @@ static bool has_lost_field(const struct table *t, const struct table *now)
     return !has_all;
 }
 
+/* Whether a level loses frozen measures of a column that stays, as by EXCEPT. The remaining measures
+ * keep their order, and one that comes back has another word id. */
+static bool has_lost_measure(const struct search *s, const struct table *level,
+                             const struct table *now)
+{
+    const struct rollup_definition *old = &level->declared.rollup;
+    const struct rollup_definition *d = &now->declared.rollup;
+    const struct rollup_state *state = rollups_find(s->before->rollups, level->id);
+    const struct table *source = catalog_table_of_id(s->after, old->source_id);
+    if (state == NULL || state->frozen == INT64_MIN || source == NULL) {
+        return false;
+    }
+    for (size_t i = 0, at = 0; i < old->measure_count; i++) {
+        if (at < d->measure_count && d->measures[at].word_id == old->measures[i].word_id) {
+            at++;
+        } else if (table_place_of_id(source, old->measures[i].column_id) != SIZE_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_shorter_retention(const struct table *t, const struct table *now)
 {
     return now->retention_ms != 0 && (t->retention_ms == 0 || now->retention_ms < t->retention_ms ||
@@ -146,6 +169,8 @@ static void compare_table(struct search *s, const struct table *t)
         add_whole(s, KEPT_DROP_COLUMN, t);
     } else if (table_is_base_table(t) && now->id != t->id && series_set_total(t->series) > 0) {
         add_whole(s, KEPT_REWRITE, t);
+    } else if (table_is_history(t) && has_lost_measure(s, t, now)) {
+        add_whole(s, KEPT_DROP_HISTORY, t);
     }
     if (has_shorter_retention(t, now)) {
         add_whole(s, KEPT_RETENTION, t);

@@ -61,13 +61,18 @@ static bool set_excepted(struct table *t, struct sql_list names)
 
 static void tell_of_columns(const struct table_draft *d)
 {
+    const char *loss = NULL;
     for (size_t i = 1; table_has_history(d->before) && i < d->table->column_count; i++) {
         const struct column *c = &d->table->columns[i];
-        if (c->declared.lacks_history != d->before->columns[i].declared.lacks_history) {
+        bool has_lacked = d->before->columns[i].declared.lacks_history;
+        if (c->declared.lacks_history && !has_lacked) {
+            loss = loss != NULL ? loss : expiring_rows_lost_history(d->x, d->before);
             sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
-                               "the history of column \"%.63s\" %s", c->name,
-                               c->declared.lacks_history ? "is removed"
-                                                         : "begins with the rows that exist now");
+                               "the history of column \"%.63s\" is removed%s", c->name, loss);
+        } else if (!c->declared.lacks_history && has_lacked) {
+            sql_session_notice(
+                d->x->session, "WARNING", SQLSTATE_WARNING,
+                "the history of column \"%.63s\" begins with the rows that exist now", c->name);
         }
     }
     if (history_column_count(d->table) > HISTORY_COLUMNS_MAX) {

@@ -7,10 +7,12 @@
 #include "base/text/duration.h"
 #include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/query/scan.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_stored.h"
 #include "tsdb/settings/settings.h"
 
@@ -53,8 +55,22 @@ static struct tally count_buckets(struct tsdb_view *v, const struct table *view,
     return (struct tally){stored.count, code == ERR_OK && stored.count < BUCKETS_MAX};
 }
 
-/* Counts the rows or buckets before 'cutoff'. Takes no transaction snapshot, and never waits for
- * the object store. */
+/* Counts the rows or buckets before 'cutoff', and never waits for the object store. */
+static struct tally count_in(const struct sql_context *c, struct tsdb_view *v,
+                             const struct table *t, int64_t cutoff)
+{
+    if (t == NULL || cutoff <= t->time_floor) {
+        return (struct tally){.is_complete = true};
+    }
+    if (view_touches_cold(v, t->id, t->time_floor, cutoff - 1) ||
+        (sql_rights_on(c->settings, t->database, sql_history_table(c, t)->name) & ACCESS_SELECT) ==
+            0) {
+        return (struct tally){0};
+    }
+    return table_is_rollup(t) ? count_buckets(v, t, cutoff) : count_rows(v, t, cutoff);
+}
+
+/* Takes no transaction snapshot. */
 static struct tally count_before(struct sql_execution *x, uint64_t table_id, int64_t cutoff)
 {
     const struct sql_backend *b = x->backend;
@@ -63,12 +79,8 @@ static struct tally count_before(struct sql_execution *x, uint64_t table_id, int
     if (b->pin(b->self, true, &v, &e) != ERR_OK) {
         return (struct tally){0};
     }
-    const struct table *t = catalog_table_of_id(v->version->catalog, table_id);
-    struct tally tally = {.is_complete = t == NULL || cutoff <= t->time_floor};
-    if (!tally.is_complete && !view_touches_cold(v, t->id, t->time_floor, cutoff - 1) &&
-        (sql_rights_on(x->context->settings, t->database, t->name) & ACCESS_SELECT) != 0) {
-        tally = table_is_rollup(t) ? count_buckets(v, t, cutoff) : count_rows(v, t, cutoff);
-    }
+    struct tally tally =
+        count_in(x->context, v, catalog_table_of_id(v->version->catalog, table_id), cutoff);
     b->unpin(b->self, v);
     return tally;
 }
@@ -96,12 +108,17 @@ static const char *amount_text(struct sql_arena *a, struct tally tally, const ch
                       noun, tally.count == 1 ? "" : "s");
 }
 
-static const char *advise_restore(struct sql_execution *x, const struct table *t)
+static bool keeps_checkpoints(const struct sql_execution *x)
 {
     struct settings *s = x->backend->settings(x->backend->self);
     bool keeps = settings_value(s, SETTING_KEY_CHECKPOINT_KEEP) != 0;
     settings_unref(s);
-    if (!keeps || catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_5) {
+    return keeps && catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_5;
+}
+
+static const char *advise_restore(struct sql_execution *x, const struct table *t)
+{
+    if (!keeps_checkpoints(x)) {
         return "";
     }
     return table_is_rollup(t) ? ", but RESTORE MATERIALIZED VIEW does: see SHOW CHECKPOINTS"
@@ -156,4 +173,32 @@ void expiring_rows_report(struct sql_execution *x, const char *warning)
     if (warning != NULL && !sql_failed(x->context)) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", warning);
     }
+}
+
+const char *expiring_rows_lost_history(struct sql_execution *x, const struct table *t)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (!table_has_history(t) || b->pin(b->self, true, &v, &e) != ERR_OK) {
+        return "";
+    }
+    const struct table *committed = catalog_table_of_id(v->version->catalog, t->id);
+    const struct history_spans spans = history_spans_of(v, committed != NULL ? committed : t);
+    struct tally sum = {.is_complete = true};
+    for (size_t i = 0; i < spans.count; i++) {
+        struct tally tally = count_in(x->context, v, spans.items[i].level, spans.items[i].end);
+        sum.count += tally.count;
+        sum.is_complete &= tally.is_complete;
+    }
+    b->unpin(b->self, v);
+    if (sum.count == 0 && sum.is_complete) {
+        return "";
+    }
+    return sql_printf(
+        x->arena, ". This affects %s before %s%s", amount_text(x->arena, sum, "frozen bucket"),
+        sql_view_time_text(x->arena, t, spans.boundary),
+        keeps_checkpoints(x)
+            ? ". RESTORE TABLE ... AS makes a copy with the old history: see SHOW CHECKPOINTS"
+            : "");
 }

@@ -17,4 +17,8 @@ const char *expiring_rows_beyond_history(struct sql_execution *x, const struct t
 /* Sends such a warning, unless it is NULL or the statement has failed. */
 void expiring_rows_report(struct sql_execution *x, const char *warning);
 
+/* Returns the end of a warning about a change that removes values from the history of 't'. It counts
+ * the committed frozen buckets, and names the way back. It is empty if there are none. */
+const char *expiring_rows_lost_history(struct sql_execution *x, const struct table *t);
+
 #endif

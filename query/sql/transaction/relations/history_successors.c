@@ -3,6 +3,7 @@
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "sql/transaction/relations/view_successors.h"
 #include "tsdb/catalog/history.h"
@@ -51,6 +52,12 @@ static void warn(const struct view_successors *s, const char *field, const char 
                        field, text);
 }
 
+static void warn_of_loss(const struct view_successors *s, const char *field, const char *text)
+{
+    warn(s, field,
+         sql_printf(s->x->arena, "%s%s", text, expiring_rows_lost_history(s->x, s->removed)));
+}
+
 static struct bucket_origin origin_of_column(const struct view_successors *s,
                                              struct declared_index index, size_t old_place)
 {
@@ -63,9 +70,10 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
     }
     if (!is_number(&from) || !is_number(&to) ||
         !is_cast(s->rows->targets.items[index.in_declaration], field.name, to.type)) {
-        warn(s, field.name,
-             "begins again with the rows that exist now, because only a cast between numbers can "
-             "convert it");
+        warn_of_loss(
+            s, field.name,
+            "begins again with the rows that exist now, because only a cast between numbers can "
+            "convert it");
         return (struct bucket_origin){0};
     }
     origin.exponent = scale_of(&to) - scale_of(&from);
@@ -95,8 +103,9 @@ static const struct bucket_origin *find_origins(const struct view_successors *s)
             sql_hint(c,
                      "Copy the rows into a new table, or use ALTER TABLE ... DROP HISTORY first.");
         } else if (old.is_tag != field.is_tag) {
-            warn(s, field.name,
-                 "is null for the times whose rows have expired, because the primary tags change");
+            warn_of_loss(
+                s, field.name,
+                "is null for the times whose rows have expired, because the primary tags change");
         } else if (!field.is_tag) {
             origins[field.place] = origin_of_column(s, (struct declared_index){i}, old.place);
         }
