@@ -4,7 +4,7 @@
 import changes
 import clients
 from changes import note_announcements
-from model import KINDS, TYPES, WIDTHS, Column, Database, History, Table, View, new_id
+from model import KINDS, NEVER, TYPES, WIDTHS, Column, Database, History, Table, View, new_id
 from step import COLUMNS, Step, step
 
 ROOM = ["max_tables", "max_columns"]
@@ -376,6 +376,8 @@ class CreateView(Step):
                                       column=table.columns[self.column].lineage,
                                       has_offset=self.has_offset)
         run.note(table, "view")
+        if table.history and table.history.frozen_until > NEVER:  # deleted buckets may count too
+            run.told([self.view], "lacks the expired rows")
         if self.table == "samples":
             run.told([self.view], "PromQL cannot read")  # it has no last()
 

@@ -42,8 +42,6 @@ FAULTS = [
           "a needless warning", {"Convert", "cast", "with numeric", "says: begins again with"}),
     Fault("except-ends", "wrong 4", "When an EXCEPT ends, the blank history seems whole.",
           HISTORY, {"Keep", "frozen", "a blank column"}),
-    Fault("late-view", "wrong 6", "A view that is created after an expiry is short in silence.",
-          VIEW, {"CreateView", "only stored rows"}),
     # --- history: queries ---
     Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",
           "a wrong answer", {"without the stored rows of frozen buckets"}),

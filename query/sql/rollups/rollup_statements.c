@@ -3,8 +3,12 @@
 #include "sql/hypertables/retention_start.h"
 #include "sql/rollups/rollup_drop.h"
 #include "sql/rollups/rollups.h"
+#include "sql/session/session_state.h"
 #include "sql/states/sample_views.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/rollup/history_read.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
 
 struct view_options {
     bool has_retention;
@@ -189,11 +193,51 @@ static void *parse_create(struct sql_parser *p)
     return v;
 }
 
-static void notify_of_filling(const struct sql_execution *x, const struct table *view)
+/* Returns the end of the history that a new view on table 't' lacks, or INT64_MIN. */
+static int64_t end_of_unread_history(const struct sql_execution *x, const struct table *t,
+                                     const struct table *view)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (!table_has_history(t) || b->pin(b->self, true, &v, &e) != ERR_OK) {
+        return INT64_MIN;
+    }
+    int64_t from =
+        view->retention_ms > 0
+            ? rollup_time_at(t, (int64_t)sql_now_ms(x->context) - (int64_t)view->retention_ms)
+            : INT64_MIN;
+    /* The transaction may have renamed or rewritten the table. */
+    const struct table *committed = catalog_relation(v->version->catalog, table_relation_id(t));
+    const struct history_spans spans = history_spans_of(v, committed != NULL ? committed : t);
+    int64_t end = history_may_have(v, &spans, from, INT64_MAX) ? spans.boundary : INT64_MIN;
+    b->unpin(b->self, v);
+    return end;
+}
+
+/* RESTORE and IMPORT run CREATE as a part of their own statement, and then load the frozen buckets. */
+static bool is_part_of_load(struct sql_execution *x)
+{
+    return sql_portal_of(x)->prepared->parsed->kind->parse != parse_create;
+}
+
+static void tell_of_filling(struct sql_execution *x, const struct table *view)
 {
     const struct table *table =
         catalog_table_of_id(x->context->catalog, view->declared.rollup.source_id);
-    if (table != NULL && series_set_total(table->series) > 0) {
+    if (table == NULL) {
+        return;
+    }
+    int64_t end = view->declared.rollup.parent_id == 0 && !is_part_of_load(x)
+                      ? end_of_unread_history(x, table, view)
+                      : INT64_MIN;
+    if (end > INT64_MIN) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "\"%.63s\" lacks the expired rows of \"%.63s\" before %s, because a "
+                           "materialized view does not read history. Query the table for those "
+                           "times, or add them with REFRESH MATERIALIZED VIEW ... LOAD FROZEN",
+                           view->name, table->name, sql_view_time_text(x->arena, table, end));
+    } else if (series_set_total(table->series) > 0) {
         sql_notify(x,
                    "\"%.63s\" is exact at once, and gets faster as its buckets are stored. "
                    "pg_stat_materialized_views shows the progress, and REFRESH waits for the end",
@@ -286,7 +330,7 @@ static void run_create(struct sql_execution *x)
     if (!sql_failed(c) && table_draft_put(&d) != NULL) {
         warn_of_short_retention(x, d.table);
         notify_of_options(x, &v->options);
-        notify_of_filling(x, d.table);
+        tell_of_filling(x, d.table);
         tell_of_promql(x, d.table);
         rollup_warn_of_size(x, d.table);
     }

@@ -183,3 +183,20 @@ TEST(alter_history, drop_history_still_drops_a_column_of_that_name)
     EXPECT(stored_table(&f, "r")->column_count == 2 && !table_has_history(stored_table(&f, "r")));
     session_fixture_close(&f);
 }
+
+TEST(alter_history, a_view_that_is_created_after_an_expiry_warns_that_it_is_short)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    PREPARE(c, "RESET client_min_messages");
+    EXPECT_RUN(c, DAYS, "WARNING 01000\nCREATE MATERIALIZED VIEW");
+    EXPECT_CONTAINS(c->message, "\"days\" lacks the expired rows of \"r\" before 2023-12-03");
+    PREPARE(c, VIEW_OF("recent RETENTIONS 30d", "'1 day', ts"));
+    EXPECT_CONTAINS(c->message, "is exact at once");
+    PREPARE(
+        c,
+        "CREATE TABLE old AS SELECT time_bucket('1 day', ts) b, k, sum(v) n FROM r GROUP BY 1, 2");
+    PREPARE(c, "REFRESH MATERIALIZED VIEW days LOAD FROZEN FROM old");
+    EXPECT_RUN(c, "SELECT sum(n) FROM days", "100736");
+    session_fixture_close(&f);
+}
