@@ -207,3 +207,18 @@ TEST(start_offset, warns_before_cluster_version_4)
     EXPECT_RUN(c, "SELECT start_offset FROM pg_stat_materialized_views", "NULL");
     session_fixture_close(&f);
 }
+
+TEST(start_offset, a_delete_names_no_view_that_its_user_may_not_see)
+{
+    struct access_fixture f;
+    access_fixture_open_at(&f, 5);
+    PREPARE(&f.root, REPLACING_TABLE "; " HALF_YEAR "; GRANT SELECT, DELETE ON r TO ann");
+    PREPARE(&f.root, VIEW_OF("secret WITH (start_offset = '1 day')", "'1 day', ts"));
+    lead(&f.node);
+    EXPECT_RUN(&f.ann, "DELETE FROM r WHERE ts < '2023-07-03Z'", "NOTICE 00000\nDELETE 8");
+    EXPECT_CONTAINS(f.ann.message, "a materialized view keeps its buckets");
+    EXPECT_RUN(&f.ann, "DELETE FROM r WHERE v = 2", "DELETE 0\nWARNING 01000");
+    EXPECT_CONTAINS(f.ann.message, "still counts the deleted rows, because");
+    EXPECT_RUN(&f.root, "SELECT sum(n) FROM secret", "736");
+    access_fixture_close(&f);
+}

@@ -94,9 +94,10 @@ void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen
         enum bucket_fate fate = delete_rule_fate(shape, bucket_holder_of(view));
         bool may_remain = fate == FATE_FOLLOW || (fate == FATE_REMOVE && !is_removed);
         if (may_remain && sql_frozen_reaches(x, r, view)) {
+            uint64_t shown_id = sql_class_may_see(x->context, view) ? view->id : 0;
             write_losses_add(&x->transaction->losses,
                              &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
-                                                        .count = 1, .table_id = view->id}});
+                                                        .count = 1, .table_id = shown_id}});
             return;
         }
     }

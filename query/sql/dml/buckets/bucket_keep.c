@@ -7,7 +7,9 @@
  * buckets that are older and lose rows, as expiry does. The statement waits until they are stored.
  * Its step freezes them even if one has become dirty since, because the DELETE must not fail for a
  * view. The commit then warns. */
+#include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_stored_type.h"
+#include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/transaction/transaction_state.h"
@@ -115,9 +117,12 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
         }
         (void)sql_await_buckets(x, view, end - 1);
         if (sql_transaction_keep_buckets(x->transaction, c, t, view, end - 1)) {
+            const char *holder = sql_class_may_see(c, view)
+                                     ? sql_printf(x->arena, "\"%.63s\"", view->name)
+                                     : "a materialized view";
             sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
-                               "\"%.63s\" keeps its buckets before %s as frozen ones, because %s",
-                               view->name, sql_view_time_text(x->arena, view, end),
+                               "%s keeps its buckets before %s as frozen ones, because %s", holder,
+                               sql_view_time_text(x->arena, view, end),
                                table_is_history(view) ? "a purge by time keeps history"
                                                       : "they are older than its start_offset");
         }

@@ -4,6 +4,7 @@
 
 #include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
+#include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/states/view_engine.h"
@@ -49,6 +50,9 @@ static bool needs_cold_rows(const struct tsdb_view *v, const struct rollup_state
 static void report_progress(const struct sql_execution *x, const struct tsdb_view *v,
                             const struct table *view, const struct rollup_status *s)
 {
+    if (!sql_class_may_see(x->context, view)) {
+        return;
+    }
     const char *cold = needs_cold_rows(v, rollups_find(v->version->rollups, view->id))
                            ? ". Their rows may be cold, and then need the object store"
                            : "";
