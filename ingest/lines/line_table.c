@@ -95,7 +95,7 @@ static enum err_code check_new_name(const struct line_tables *set, struct bytes 
                        "the index through SQL",
                        text, owner->name);
     }
-    return ERR_OK;
+    return references_check_level_names(set->catalog, set->database, name, e);
 }
 
 /* Adds a table to the batch. The entry stays even if the line is refused. That is harmless, because

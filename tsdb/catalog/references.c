@@ -3,12 +3,14 @@
  * dependencies of views. */
 #include "tsdb/catalog/references.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/mem.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/catalog_state.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/table_field.h"
 
 /* An entry of a sorted lookup array: a relation keyed by id, or a relation or index keyed by
@@ -248,4 +250,26 @@ const struct constraint *references_find_index(const struct catalog *c, const ch
         }
     }
     return NULL;
+}
+
+enum err_code references_check_level_names(const struct catalog *c, struct bytes database,
+                                           struct bytes name, struct err *e)
+{
+    const struct database *d = catalog_find_database(c, database);
+    char table[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    (void)snprintf(table, sizeof table, "%.*s", (int)name.size, (const char *)name.data);
+    for (size_t i = 0; d != NULL && i < d->history.level_count; i++) {
+        char level[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+        size_t place = 0;
+        const struct table *owner = NULL;
+        history_level_name(table, d->history.levels[i].width_ms, level);
+        if (catalog_place_of_table(c, database, bytes_str(level), &place) ||
+            references_find_index(c, d->name, level, &owner) != NULL) {
+            return err_set(e, ERR_INVALID,
+                           "cannot create \"%.63s\", because its history needs the name \"%.80s\": "
+                           "rename the relation that has it",
+                           table, level);
+        }
+    }
+    return ERR_OK;
 }

@@ -33,4 +33,10 @@ const struct constraint *references_find_index(const struct catalog *c, const ch
 /* Returns the index of table 't' with that name, or NULL. */
 const struct constraint *references_index_of(const struct table *t, const char *name);
 
+/* ERR_INVALID: the KEEP of the database would give a new time-series table 'name' a level of history
+ * whose name is taken. */
+MUST_CHECK enum err_code references_check_level_names(const struct catalog *c,
+                                                      struct bytes database, struct bytes name,
+                                                      struct err *e);
+
 #endif
