@@ -12,6 +12,7 @@
 #include "sql/describe/history_omissions.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/parser/sql_print.h"
+#include "sql/statements/keep_slices.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/sql_relations.h"
 #include "tsdb/catalog/history.h"
@@ -381,8 +382,12 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
 
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k)
 {
+    if (sql_execution_newest_catalog(x, false) == NULL || !keep_is_available(x->context) ||
+        !sql_need_database(x, name) || !keep_slices_commit(x, name, k)) {
+        return;
+    }
     const struct catalog *before = sql_execution_newest_catalog(x, false);
-    if (before == NULL || !keep_is_available(x->context) || !sql_need_database(x, name)) {
+    if (before == NULL) {
         return;
     }
     const struct database *d = catalog_find_database(before, bytes_str(name));
