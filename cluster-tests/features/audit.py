@@ -195,6 +195,8 @@ class TableAudit:
         if (noun, state) in run.step.excusable and (is_frozen or state != "unchanged") and run.told(
                 [self.name, *self.table.views], NOT_FOLLOWED):
             return
-        report = run.fail if state == "unexplained" else run.report
+        # No rows stand for a bucket that has a first and a last value, but no count.
+        has_only_ends = {"cast", "from numeric"} <= run.facts
+        report = run.fail if state == "unexplained" or has_only_ends else run.report
         report(f"a wrong bucket of {noun}", detail, *self.facts, state, *facts,
                "frozen" if is_frozen else "not frozen")

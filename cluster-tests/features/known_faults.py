@@ -36,10 +36,8 @@ FAULTS = [
     # --- history: definitions ---
     Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
           HISTORY, {"Convert", "USING", "frozen", "a blank column"}),
-    Fault("numeric-cast", "tools 1", "A cast to or from numeric erases the column's history.",
-          HISTORY, {"Convert", "cast", "with numeric", "frozen", "a blank column"}),
-    Fault("numeric-warning", "tools 1", "Its warning says that this is no cast between numbers.",
-          "a needless warning", {"Convert", "cast", "with numeric", "says: begins again with"}),
+    Fault("numeric-cast", "tools 1", "After a cast from numeric, missing sums seem whole.",
+          HISTORY, {"Convert", "cast", "from numeric", "frozen", "a blank column"}),
     Fault("except-ends", "wrong 4", "When an EXCEPT ends, the blank history seems whole.",
           HISTORY, {"Keep", "frozen", "a blank column"}),
     # --- history: queries ---

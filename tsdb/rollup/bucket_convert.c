@@ -19,6 +19,9 @@ struct mapping {
     size_t word; /* the first word in an old bucket; 0: there is none */
     enum value_type type;
     int32_t exponent;
+    bucket_cast *cast; /* may be NULL; the next two fields are its arguments */
+    void *self;
+    size_t place;
 };
 
 struct bucket_converter {
@@ -41,10 +44,12 @@ static struct mapping map_measure(const struct bucket_converter *c,
     size_t word = 1;
     for (size_t i = 0; origin.exists && i < c->from->measure_count; i++) {
         const struct rollup_measure *m = &c->from->measures[i];
-        if (m->column_id == origin.column_id && m->function == wanted->function &&
+        /* A number that becomes a string has its count in the first word of its sum. */
+        bool counts = wanted->function == MEASURE_COUNT && value_is_long(wanted->type) &&
+                      m->function == MEASURE_SUM;
+        if (m->column_id == origin.column_id && (m->function == wanted->function || counts) &&
             (m->with_nulls == wanted->with_nulls || c->to->history.is_level)) {
-            CHECK(value_is_long(m->type) == value_is_long(wanted->type));
-            return (struct mapping){word, m->type, origin.exponent};
+            return (struct mapping){.word = word, .type = m->type, .exponent = origin.exponent};
         }
         word += rollup_measure_word_count(m);
     }
@@ -83,6 +88,20 @@ void bucket_converter_close(struct bucket_converter *c)
         buf_deinit(&c->record);
         buf_deinit(&c->strings);
         mem_free(c);
+    }
+}
+
+void bucket_converter_set_cast(struct bucket_converter *c, size_t place, bucket_cast *cast,
+                               void *self)
+{
+    for (size_t i = 0; i < c->to->measure_count; i++) {
+        const struct rollup_measure *m = &c->to->measures[i];
+        if (m->column_id == c->table->columns[place].id && rollup_measure_is_end(m)) {
+            CHECK(!m->with_nulls);
+            c->mappings[i].cast = cast;
+            c->mappings[i].self = self;
+            c->mappings[i].place = place;
+        }
     }
 }
 
@@ -180,6 +199,21 @@ static void split_strings(struct bucket_converter *c, const struct bucket_words 
     CHECK(in.size == 0);
 }
 
+static bool cast_end(struct bucket_converter *c, const struct mapping *from,
+                     const struct rollup_measure *m, uint64_t *word)
+{
+    struct bytes string = c->old_strings[from->word];
+    if (!from->cast(from->self, from->place, word, &string)) {
+        return false;
+    }
+    if (!value_is_long(m->type)) {
+        return value_word_is_valid(m->type, *word);
+    }
+    *word = string.size;
+    buf_put_bytes(&c->strings, string);
+    return string.size <= LIMIT_STRING_SIZE_MAX;
+}
+
 static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t *words,
                             uint64_t *out)
 {
@@ -192,12 +226,18 @@ static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t
         return true;
     }
     memcpy(out, words + from->word, size);
-    buf_put_bytes(&c->strings, c->old_strings[from->word]);
+    if (m->function == MEASURE_COUNT) {
+        return true;
+    }
     if (rollup_measure_is_end(m)) {
         out[2] *= (uint64_t)c->time_factor;
     }
-    return m->function == MEASURE_COUNT || value_is_long(m->type) ||
-           convert_number(from, m, out + 1);
+    if (from->cast != NULL) {
+        return cast_end(c, from, m, out + 1);
+    }
+    CHECK(value_is_long(from->type) == value_is_long(m->type));
+    buf_put_bytes(&c->strings, c->old_strings[from->word]);
+    return value_is_long(m->type) || convert_number(from, m, out + 1);
 }
 
 /* The first() and last() of a user's view tell a level the times of the first and the last row. */

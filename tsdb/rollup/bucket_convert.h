@@ -25,6 +25,15 @@ struct bucket_converter *bucket_converter_open(const struct rollup_definition *f
                                                const struct bucket_origin *origins);
 void bucket_converter_close(struct bucket_converter *c); /* NULL is fine */
 
+/* Converts a value of the column at 'place' of the new table. Of 'word' and 'string', it reads the one
+ * that the old type uses, and sets the one that the new type uses. The string must be valid until
+ * the next call. False: the new type cannot hold the value. */
+typedef bool bucket_cast(void *self, size_t place, uint64_t *word, struct bytes *string);
+/* Lets 'cast' convert FIRST and LAST of a column. That is required if only one of its two types is
+ * a string. */
+void bucket_converter_set_cast(struct bucket_converter *c, size_t place, bucket_cast *cast,
+                               void *self);
+
 /* Whether the old buckets have the measure of 'to' at that position. Otherwise it is empty. */
 bool bucket_converter_has(const struct bucket_converter *c, size_t measure);
 /* Converts a time, and saturates on overflow. */

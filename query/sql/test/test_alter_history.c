@@ -200,3 +200,33 @@ TEST(alter_history, a_view_that_is_created_after_an_expiry_warns_that_it_is_shor
     EXPECT_RUN(c, "SELECT sum(n) FROM days", "100736");
     session_fixture_close(&f);
 }
+
+TEST(alter_history, a_cast_of_a_long_numeric_converts_what_both_types_store)
+{
+    static const char *const cases[][3] = {
+        {"numeric", "1|100000|100000", "omits sum"},
+        {"numeric(30, 2)", "1|100000.00|100000.00", NULL},
+        {"float4", "0|100000|100000", "keeps only first and last"},
+        {"numeric", "0|100000|100000", "omits sum"},
+        {"numeric(9, 1)", "0|100000.0|100000.0", "keeps only first and last"},
+        {"numeric", "0|100000.0|100000.0", "omits sum"},
+        {"uint64", "0|100000|100000", "keeps only first and last"},
+        {"numeric", "0|100000|100000", "omits sum"},
+    };
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        char text[64];
+        (void)snprintf(text, sizeof text, "ALTER TABLE r ALTER v TYPE %s", cases[i][0]);
+        if (cases[i][2] != NULL) {
+            PREPARE(c, text);
+            EXPECT_CONTAINS(c->message, cases[i][2]);
+        } else {
+            EXPECT_RUN(c, text, "ALTER TABLE");
+        }
+        EXPECT_RUN(c, TOTALS("count(v), first(v, ts), last(v, ts)") " AND k = 'b'", cases[i][1]);
+    }
+    EXPECT_CONTAINS(session_run(c, "ALTER TABLE r ALTER v TYPE int2"), "ERROR 22003");
+    EXPECT_CONTAINS(c->message, "its new type cannot hold");
+    session_fixture_close(&f);
+}

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies the frozen history of a table that is rewritten into hidden levels (view_successors.h). */
+#include "base/text/digits.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/functions/sql_cast.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "sql/transaction/relations/view_successors.h"
@@ -27,7 +29,7 @@ bool history_successors_need_copy(const struct view_successors *s)
 
 static bool is_number(const struct sql_stored_type *s)
 {
-    return sql_stored_scale(s) >= 0 ||
+    return s->type == SQL_NUMERIC ||
            (!s->is_declared && (value_is_real(s->stored) || value_is_integer(s->stored)));
 }
 
@@ -76,6 +78,15 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
             "convert it");
         return (struct bucket_origin){0};
     }
+    if (value_is_long(from.stored) != value_is_long(to.stored)) {
+        warn_of_loss(s, field.name,
+                     value_is_long(to.stored)
+                         ? "keeps only count, first and last, because it stores no sums and "
+                           "extremes of a long numeric"
+                         : "keeps only first and last for expired rows, because it has stored no "
+                           "sums and extremes of a long numeric");
+        return origin;
+    }
     origin.exponent = scale_of(&to) - scale_of(&from);
     if (value_is_integer(to.stored) && (value_is_real(from.stored) || origin.exponent < 0)) {
         warn(s, field.name, "has its sums rounded for each bucket, and not for each expired row");
@@ -112,6 +123,84 @@ static const struct bucket_origin *find_origins(const struct view_successors *s)
     }
     return origins;
 }
+
+/* --- a long numeric, which storage knows only as a string --- */
+
+struct numeric_caster {
+    const struct view_successors *successors;
+    struct sql_context context; /* takes the error of a cast, which the converter reports itself */
+    struct sql_arena arena;     /* holds one value */
+};
+
+static struct sql_stored_type old_type_of(const struct view_successors *s, size_t place)
+{
+    size_t old = table_find_column(s->removed, bytes_str(s->added->columns[place].name), place);
+    return sql_stored_type_of(s->removed, table_column_index(old));
+}
+
+/* For a type that is not declared. */
+static bool word_of_number(struct sql_arena *a, enum value_type type, union sql_value value,
+                           uint64_t *word)
+{
+    if (value_is_unsigned(type)) {
+        struct buf text = {0};
+        sql_numeric_print(sql_numeric_round(a, value.numeric, 0, SQL_ROUND_HALF_AWAY), &text);
+        return digits_read(bytes_str(sql_keep_buf(a, &text)), UINT64_MAX, word);
+    }
+    *word = (uint64_t)value.integer;
+    if (type == VALUE_FLOAT) {
+        uint32_t bits = 0;
+        memcpy(&bits, &(float){(float)value.real}, sizeof bits);
+        *word = bits;
+    }
+    return true;
+}
+
+static bool cast_numeric(void *caster, size_t place, uint64_t *word, struct bytes *string)
+{
+    struct numeric_caster *k = caster;
+    struct sql_arena *a = &k->arena;
+    const struct sql_stored_type from = old_type_of(k->successors, place);
+    const struct sql_stored_type to =
+        sql_stored_type_of(k->successors->added, table_column_index(place));
+    sql_arena_reset(a);
+    struct sql_datum datum = sql_stored_decode(a, &from, (struct sql_stored_value){*word, *string});
+    if (datum.null || !sql_cast(a, from.type, to.type, &datum.value)) {
+        return false;
+    }
+    if (!to.is_declared) {
+        return word_of_number(a, to.stored, datum.value, word);
+    }
+    if (!sql_stored_assign(a, &to, &datum.value)) {
+        return false;
+    }
+    const struct sql_stored_value stored = sql_stored_encode(a, &to, datum.value);
+    *word = stored.word;
+    *string = stored.bytes;
+    return true;
+}
+
+static void begin_casts(struct numeric_caster *k, const struct view_successors *s,
+                        const struct bucket_origin *origins, struct bucket_converter *converter)
+{
+    *k = (struct numeric_caster){.successors = s, .arena.context = &k->context};
+    sql_context_init(&k->context, s->x->context->settings, NULL);
+    for (size_t i = 1; i < s->added->column_count; i++) {
+        const struct column *c = &s->added->columns[i];
+        if (origins[i].exists && sql_names_have(s->converted, c->name) &&
+            (value_is_long(c->type) || value_is_long(old_type_of(s, i).stored))) {
+            bucket_converter_set_cast(converter, i, cast_numeric, k);
+        }
+    }
+}
+
+static void end_casts(struct numeric_caster *k)
+{
+    sql_arena_deinit(&k->arena);
+    sql_context_deinit(&k->context);
+}
+
+/* --- copying --- */
 
 /* The caller owns the result. */
 static struct table *make_hidden(const struct view_successors *s, size_t level, uint64_t parent_id)
@@ -154,7 +243,10 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
         if (sql_relation_begin_hidden(x, hidden, s->removed) != 0) {
             struct bucket_converter *converter = bucket_converter_open(
                 &levels[i]->declared.rollup, &hidden->declared.rollup, s->added, origins);
+            struct numeric_caster caster;
+            begin_casts(&caster, s, origins, converter);
             view_successors_copy_buckets(s, levels[i], hidden, tags, pace, converter);
+            end_casts(&caster);
             bucket_converter_close(converter);
         }
         table_unref(hidden);
