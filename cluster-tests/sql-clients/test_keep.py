@@ -158,7 +158,7 @@ class Keep(fixture.ClientTest):
         for copy in copies:
             self.assertEqual(self.cluster.psql(state, self.node, copy), self.query(state))
         (checkpoint,) = [line.split("|")[0] for line in self.query("SHOW CHECKPOINTS").splitlines()
-                         if f"|{self.database}.water|" in line]
+                         if f"{self.database}.water" in line.split("|")[3].split(", ")]
         self.assertEqual(self.query(count), "200")
         self.query("ALTER TABLE water SET (retention_start = '2000-01-01')")
         self.cluster.wait("the expiry", lambda: self.query(count) == "0")
