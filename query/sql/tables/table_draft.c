@@ -14,6 +14,7 @@
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
+#include "sql/transaction/relations/view_successors.h"
 
 void sql_notify(const struct sql_execution *x, const char *format, ...)
 {
@@ -173,6 +174,13 @@ static bool leaves_null_series(const struct table_draft *d, const char *field)
         (void)sql_fail_stored_nulls(d->x->context, d->table, field);
         sql_hint(d->x->context, "History or a materialized view shows a series without this tag. "
                                 "Set the tag with UPDATE first, or give a new tag a DEFAULT.");
+    }
+    if (nulls == SQL_NULLS_IN_EMPTY_SERIES && !view_successors_are_possible(d->x, d->before)) {
+        sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
+                           "an empty series keeps its null in \"%.63s\", because the table cannot "
+                           "be rewritten now. If it gets rows again, set the tag with UPDATE",
+                           field);
+        return false;
     }
     return nulls == SQL_NULLS_IN_EMPTY_SERIES;
 }

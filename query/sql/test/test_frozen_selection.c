@@ -239,3 +239,27 @@ TEST(frozen_selection, a_delete_leaves_the_history_of_a_series_whose_rows_it_ski
     EXPECT_RUN(c, SUMS("g"), "y|736");
     session_fixture_close(&f);
 }
+
+TEST(frozen_selection, not_null_succeeds_where_no_rewrite_can_remove_an_empty_series)
+{
+    static const char *const changes[] = {
+        "BEGIN; TRUNCATE r",
+        "BEGIN; DELETE FROM r WHERE g IS NULL",
+        "BEGIN; DELETE FROM r WHERE g IS NULL; COMMIT; BEGIN; ALTER TABLE r KEEP ROWS FOR 10y, 1d "
+        "FOREVER, 7d FOREVER EXCEPT (w)",
+    };
+    struct session_fixture f;
+    for (size_t i = 0; i < SQL_COUNT(changes); i++) {
+        struct session_client *c = open_purged(&f);
+        PREPARE(c, changes[i]);
+        EXPECT_RUN(c, "ALTER TABLE r ALTER g SET NOT NULL; COMMIT",
+                   "WARNING 01000\nALTER TABLE\nCOMMIT");
+        session_fixture_close(&f);
+    }
+    struct session_client *c = views_fixture_open(&f, 3, REPLACING_TABLE, DAYS);
+    PREPARE(c, "ALTER TABLE r ADD TAG g text");
+    PREPARE(c, "TRUNCATE r");
+    PREPARE(c, "ALTER TABLE r ALTER g SET NOT NULL");
+    EXPECT_CONTAINS(c->message, "keeps its null");
+    session_fixture_close(&f);
+}

@@ -12,9 +12,11 @@
 #include "sql/sql.h"
 #include "sql/states/view_engine.h"
 #include "sql/transaction/relations/relation_steps.h"
+#include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/rollup/bucket_convert.h"
 #include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/rollup/rollup_state.h"
 
 struct successor {
     const struct table *old;
@@ -85,6 +87,29 @@ static bool check_view(const struct view_successors *s, const struct table *view
         sql_hint(c, "Commit the transaction first, or change the table at its start.");
     }
     return !sql_failed(c) && check_fields(s, view);
+}
+
+bool view_successors_are_possible(struct sql_execution *x, const struct table *t)
+{
+    const struct catalog *catalog = x->context->catalog;
+    struct tsdb_view *v = sql_transaction_own_view(x->transaction, x->context);
+    if (v == NULL) {
+        return false;
+    }
+    bool is_refused = false;
+    bool has_new_level = false;
+    bool has_frozen_level = false;
+    const struct table *view = NULL;
+    for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
+        is_refused |= catalog_cluster_version(catalog) < CLUSTER_VERSION_4 ||
+                      sql_has_bucket_steps(x->transaction, view);
+        if (table_is_history(view)) {
+            has_new_level |= rollups_find(v->version->rollups, view->id) == NULL;
+            has_frozen_level |= rollup_frozen_in(v, view) > INT64_MIN;
+        }
+    }
+    sql_transaction_release(x->transaction, v);
+    return !is_refused && !(has_new_level && has_frozen_level);
 }
 
 /* Locks a materialized view and closes it to other sessions. The user's right on the rewritten

@@ -9,7 +9,7 @@
  *
  *   begin ──► copy the rows ──► copy, if any are frozen ──► exchange the table ──► exchange
  *
- * Functions that return false have set the context's error. */
+ * Actions that return false have set the context's error. */
 #ifndef TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 #define TIDEMARK_SQL_CHANGES_RELATIONS_VIEW_SUCCESSORS_H
 
@@ -25,6 +25,8 @@ struct view_successors {
     const struct sql_select *rows; /* the query that fills the new table */
 };
 
+/* Whether the transaction and the cluster version allow a rewrite of 't' that converts nothing. */
+bool view_successors_are_possible(struct sql_execution *x, const struct table *t);
 /* Locks the materialized views and closes them to other sessions. The caller has set the first four
  * fields and 'rows', and has
  * finished 'added'. Fails with SQLSTATE 2BP01 if a view could not read the new table. */
