@@ -71,7 +71,7 @@ static void open_level(struct level_reader *l, const struct tsdb_view *v,
         }
     }
     if (r->rollup->is_history) {
-        is_read[0] = is_read[1] = true; /* for check_values() */
+        is_read[0] = is_read[1] = true; /* for is_loaded() */
     }
     struct scan_request *own = &l->request;
     *own = (struct scan_request){.table = level->view->store, .from = r->from, .until = r->until};
@@ -173,16 +173,32 @@ static enum err_code read_rows(struct rollup_reader *r, struct buckets *out, siz
     return code == ERR_OK ? buckets_add(out, group, &r->rows, e) : code;
 }
 
-/* Returns whether a bucket of history has a value for some aggregate. One that LOAD HISTORY has made
- * may lack aggregates. It counts fewer times, in word 1, than rows, in word 0. */
+/* A bucket that LOAD HISTORY has made may lack aggregates. It counts fewer times, in word 1, than rows, in word 0. */
+static bool is_loaded(const struct level_reader *l, size_t row)
+{
+    return l->rows.columns[1].words[row] < l->rows.columns[0].words[row];
+}
+
+/* Returns the column of an aggregate's first word. The rows of a loaded bucket stand in for the count of a NOT NULL column, which it may lack. */
+static size_t column_of(const struct rollup_reader *r, const struct level_reader *l,
+                        size_t aggregate, size_t row)
+{
+    const struct aggregate *a = &r->request->aggregates[aggregate];
+    bool counts_rows = a->function == AGGREGATE_COUNT && r->plan->is_history &&
+                       r->request->predicate_count == 0 &&
+                       r->request->table->columns[a->position].not_null && is_loaded(l, row);
+    return counts_rows ? 0 : l->columns[aggregate];
+}
+
+/* Returns whether a bucket of history has a value for some aggregate. */
 static bool check_values(const struct rollup_reader *r, const struct level_reader *l, size_t row)
 {
     const struct rows_column *columns = l->rows.columns;
     size_t empty_count = 0;
     for (size_t i = 0; i < r->request->aggregate_count; i++) {
-        empty_count += columns[l->columns[i]].words[row] == 0 ? 1 : 0;
+        empty_count += columns[column_of(r, l, i, row)].words[row] == 0 ? 1 : 0;
     }
-    if (empty_count > 0 && columns[1].words[row] < columns[0].words[row]) {
+    if (empty_count > 0 && is_loaded(l, row)) {
         atomic_store_explicit(&r->plan->lacks_aggregates, true, memory_order_relaxed);
     }
     return empty_count < r->request->aggregate_count;
@@ -204,7 +220,7 @@ static enum err_code add_stored(const struct rollup_reader *r, const struct leve
         for (size_t i = 0; i < r->request->aggregate_count; i++) {
             const struct aggregate *a = &r->request->aggregates[i];
             struct aggregate_state s;
-            rollup_state_of_words(&l->stored[i], rows, l->columns[i], row, &s);
+            rollup_state_of_words(&l->stored[i], rows, column_of(r, l, i, row), row, &s);
             if (l->stored[i].function != a->function) {
                 s = (struct aggregate_state){.count = s.count, .extreme = (uint64_t)s.end.time};
             }

@@ -7,6 +7,7 @@
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/planner/push_down.h"
+#include "sql/planner/stored_counts.h"
 #include "tsdb/query/query.h"
 
 /* Stays below the storage engine's limit of aggregates per scan. */
@@ -218,7 +219,9 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
                                          const struct sql_expr *call)
 {
     bool counts = form->partial == AGGREGATE_COUNT;
-    if (counts && (call->args.count == 0 || is_never_null(s, call->args.items[0]))) {
+    if (counts && (call->args.count == 0 ||
+                   (is_never_null(s, call->args.items[0]) &&
+                    !sql_reads_stored_count(s->program, &s->scan, call->args.items[0])))) {
         bool counts_padding = s->is_padded && (call->args.count == 0 ||
                                                sql_expr_at(call->args, 0)->kind != SQL_EXPR_COLUMN);
         return counts_padding ? NULL : s->source->defined.items[0];
