@@ -16,7 +16,8 @@
 enum { WORD_EARLIEST = 1, WORD_LATEST = 3 };
 
 struct mapping {
-    size_t word; /* the first word in an old bucket; 0: there is none */
+    bool exists;
+    size_t word; /* the first word in an old bucket */
     enum value_type type;
     int32_t exponent;
     bucket_cast *cast; /* may be NULL; the next two fields are its arguments */
@@ -37,6 +38,16 @@ struct bucket_converter {
     struct bytes old_strings[ROLLUP_WORDS_MAX]; /* by the first word of a measure */
 };
 
+/* A view from before 0.6.0 has no COUNT for a NOT NULL column. Another measure or the rows give it. */
+static struct mapping map_count(const struct bucket_converter *c,
+                                const struct rollup_measure *wanted, struct bucket_origin origin)
+{
+    const struct rollup_measure old = {.function = MEASURE_COUNT, .column_id = origin.column_id};
+    size_t word = origin.exists ? rollup_find_word(c->from, &old) : 0;
+    size_t place = table_place_of_id(c->table, wanted->column_id);
+    return (struct mapping){.exists = word != 0 || c->table->columns[place].not_null, .word = word};
+}
+
 /* A level also takes a FIRST or LAST that counts nulls, wherever that has a value. */
 static struct mapping map_measure(const struct bucket_converter *c,
                                   const struct rollup_measure *wanted, struct bucket_origin origin)
@@ -49,11 +60,14 @@ static struct mapping map_measure(const struct bucket_converter *c,
                       m->function == MEASURE_SUM;
         if (m->column_id == origin.column_id && (m->function == wanted->function || counts) &&
             (m->with_nulls == wanted->with_nulls || c->to->history.is_level)) {
-            return (struct mapping){.word = word, .type = m->type, .exponent = origin.exponent};
+            return (struct mapping){
+                .exists = true, .word = word, .type = m->type, .exponent = origin.exponent};
         }
         word += rollup_measure_word_count(m);
     }
-    return (struct mapping){0};
+    return wanted->function == MEASURE_COUNT && !c->to->history.is_level
+               ? map_count(c, wanted, origin)
+               : (struct mapping){0};
 }
 
 struct bucket_converter *bucket_converter_open(const struct rollup_definition *from,
@@ -108,7 +122,7 @@ void bucket_converter_set_cast(struct bucket_converter *c, size_t place, bucket_
 bool bucket_converter_has(const struct bucket_converter *c, size_t measure)
 {
     CHECK(measure < c->to->measure_count);
-    return rollup_has_states(c->to) || c->mappings[measure].word != 0;
+    return rollup_has_states(c->to) || c->mappings[measure].exists;
 }
 
 /* --- numbers. A sum of integers has two words, with the low word first. --- */
@@ -221,7 +235,7 @@ static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t
     const struct mapping *from = &c->mappings[i];
     size_t size = rollup_measure_word_count(m) * sizeof *out;
     bool is_null = rollup_measure_is_end(m) && words[from->word] != 1;
-    if (from->word == 0 || words[from->word] == 0 || (is_null && !m->with_nulls)) {
+    if (!from->exists || words[from->word] == 0 || (is_null && !m->with_nulls)) {
         memset(out, 0, size);
         return true;
     }

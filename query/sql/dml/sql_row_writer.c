@@ -259,11 +259,8 @@ static void encode_buckets(struct sql_row_writer *w, struct buf *body)
     sql_put_bucket_change(body, w->table,
                           (struct rollup_change){.action = ROLLUP_LOAD, .time_ms = now_ms});
     while (wire_next(&values, &record)) {
-        if (!w->has_loaded_buckets) {
-            sql_tell_of_loaded_buckets(w->context, w->table, record.bytes);
-        }
+        sql_put_exported_record(w->context, w->table, record.bytes, !w->has_loaded_buckets, body);
         w->has_loaded_buckets = true;
-        rollup_change_put_record(body, record.bytes);
     }
 }
 

@@ -540,12 +540,35 @@ static struct sql_plan *lowest_aggregation(const struct analysis *n)
     return lowest;
 }
 
+static void release_nullable(void *t)
+{
+    table_unref(t);
+}
+
+/* NOT NULL can change, so a view counts each column by itself, unless that exceeds the limit. */
+static void count_columns(struct analysis *n, struct sql_scan *scan)
+{
+    struct table *nullable = table_copy(n->source);
+    sql_defer(n->context, release_nullable, nullable);
+    for (size_t i = 1; i < nullable->column_count; i++) {
+        nullable->columns[i].not_null = false;
+    }
+    n->scan->scan.table = nullable;
+    struct sql_scan counting = pushed_scan(n, n->top, n->top->calls);
+    if (counting.aggregates.count > 0 && counting.aggregates.count <= ROLLUP_MEASURES_MAX) {
+        *scan = counting;
+    }
+}
+
 /* Sets the aggregates to store. A view on another view stores all aggregates of its source, because
  * its plan contains them all. */
 static void set_aggregates(struct analysis *n)
 {
     struct sql_plan *lowest = lowest_aggregation(n);
     struct sql_scan scan = pushed_scan(n, lowest, lowest->calls);
+    if (!table_is_rollup(n->source)) {
+        count_columns(n, &scan);
+    }
     if (scan.aggregates.count == 0) {
         rollup_refuse(n->context, n->select->position, "it has too many aggregates");
     }

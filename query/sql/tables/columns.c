@@ -4,6 +4,7 @@
 #include "base/text/quote.h"
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/row_rules.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/tables/table_changes.h"
@@ -212,6 +213,8 @@ void draft_set_not_null(struct table_draft *d, struct stored_index index, bool n
                  "column \"%s\" is in a primary key", field.name);
     } else if (not_null && !field.not_null) {
         sql_names_add(d->x->arena, &d->unproved_not_null, field.name);
+    } else if (!not_null && field.not_null && !field.is_tag && d->before != NULL) {
+        sql_refuse_implied_count(d->x->arena, d->before, d->table->columns[field.place].id);
     }
     mark_not_null(d->table, index, not_null);
 }

@@ -61,6 +61,17 @@ bool sql_loads_buckets(const struct sql_context *c, const struct table *view,
  * this target produces bucket steps instead of write requests. */
 bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sql_targets *out);
 
+/* --- implied_counts.c --- */
+
+/* Supports the materialized views that answer count() of a NOT NULL column with their count of rows.
+ * Releases before 0.6.0 have made them, and a view at the limit of aggregates is one too. */
+
+/* Fails with 2BP01 if such a view relies on the NOT NULL of a column. */
+void sql_refuse_implied_count(struct sql_arena *a, const struct table *t, uint32_t column_id);
+/* Appends an exported record to a ROLLUP_LOAD for 'view'. One from such a view gets the counts that it lacks. */
+void sql_put_exported_record(struct sql_context *c, const struct table *view, struct bytes record,
+                             bool is_first, struct buf *body);
+
 /* --- bucket_keep.c --- */
 
 /* Iterates over the materialized views of a table, including stacked views. *place starts at 0.
