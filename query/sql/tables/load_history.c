@@ -18,16 +18,29 @@ struct load {
     const struct table *view;
 };
 
+static struct time_range unexpired_times(const struct table *level, int64_t end)
+{
+    const struct rollup_definition *d = &level->declared.rollup;
+    return (struct time_range){
+        rollup_round_up(&(struct bucket_scale){d->width, d->origin}, level->time_floor), end - 1};
+}
+
+/* The caller owns the result. */
+static struct table *widen_view(const struct load *l, const struct table *level)
+{
+    struct table *widened = table_copy(l->view);
+    widened->declared.rollup.width = level->declared.rollup.width;
+    widened->declared.rollup.origin = level->declared.rollup.origin;
+    return widened;
+}
+
 /* Freezes the level up to 'end', which is the start of a bucket. */
 static void load_level(const struct load *l, const struct table *level, int64_t end)
 {
     struct sql_context *c = l->x->context;
     const struct rollup_definition *d = &level->declared.rollup;
-    const struct time_range times = {
-        rollup_round_up(&(struct bucket_scale){d->width, d->origin}, level->time_floor), end - 1};
-    struct table *widened = table_copy(l->view);
-    widened->declared.rollup.width = d->width;
-    widened->declared.rollup.origin = d->origin;
+    const struct time_range times = unexpired_times(level, end);
+    struct table *widened = widen_view(l, level);
     struct bucket_walk source;
     struct bucket_copy k = {.source = &source,
                             .converter =
@@ -98,6 +111,29 @@ static int64_t frozen_end(const struct load *l)
     return end;
 }
 
+static void refuse_overlap(const struct load *l, const struct table *level, int64_t end)
+{
+    struct sql_context *c = l->x->context;
+    struct table *widened = widen_view(l, level);
+    int64_t time =
+        bucket_overlap_find(&(struct bucket_overlap){.context = c,
+                                                     .snapshot = l->v,
+                                                     .table = l->table,
+                                                     .level = level,
+                                                     .view = widened,
+                                                     .frozen = frozen_end(l),
+                                                     .times = unexpired_times(level, end)});
+    table_unref(widened);
+    if (time != BUCKET_WALK_END && !sql_failed(c)) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "rows could count twice, because \"%.63s\" and \"%.63s\" group the bucket %s by "
+                 "different tags",
+                 l->view->name, level->name, sql_view_time_text(l->x->arena, l->table, time));
+        sql_hint(c, "Nothing was loaded. Keep the view, or DELETE from it the times that history "
+                    "has already.");
+    }
+}
+
 /* The finest level that fits takes all buckets. The coarser ones are computed from it, except
  * where they are frozen already. */
 static void load_levels(const struct load *l)
@@ -132,10 +168,16 @@ static void load_levels(const struct load *l)
                  levels[first]->name);
         sql_hint(c, "Add a level with the width of the view, with ALTER TABLE ... KEEP.");
     }
+    int64_t ends[ROLLUP_LEVELS_MAX] = {0};
     for (size_t i = first; i < count && sql_continue(c); i++) {
-        int64_t own_end = i == first ? end : rollup_frozen_in(l->v, levels[i]);
-        if (own_end > INT64_MIN) {
-            load_level(l, levels[i], own_end);
+        ends[i] = i == first ? end : rollup_frozen_in(l->v, levels[i]);
+        if (ends[i] > INT64_MIN) {
+            refuse_overlap(l, levels[i], ends[i]);
+        }
+    }
+    for (size_t i = first; i < count && sql_continue(c); i++) {
+        if (ends[i] > INT64_MIN) {
+            load_level(l, levels[i], ends[i]);
         }
     }
     if (!sql_failed(c)) {
