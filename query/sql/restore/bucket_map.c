@@ -2,8 +2,8 @@
 /* Compares an old materialized view with a live one. */
 #include "sql/restore/bucket_map.h"
 
+#include "sql/dml/buckets/bucket_changes.h"
 #include "sql/types/sql_time.h"
-#include "tsdb/rollup/rollup_export.h"
 
 /* Returns whether the live view gets all that it needs. */
 static bool open_converter(struct bucket_map *m, const struct rollup_definition *old)
@@ -87,16 +87,19 @@ int64_t bucket_map_old_time(const struct bucket_map *m, int64_t live_time)
                : (int64_t)sql_floor_divide(live_time, m->fields.columns[0].factor);
 }
 
-void bucket_map_put_tags(const struct bucket_map *m, struct bytes old_tags, struct buf *record)
+const struct rollup_tag_source *bucket_map_tags(const struct bucket_map *m, struct sql_arena *a,
+                                                struct tsdb_view *v)
 {
     const struct field_map *f = &m->fields;
-    struct rollup_tag_source tags[LIMIT_TAGS_MAX] = {{0}};
-    size_t count = 0;
-    for (size_t i = 0; i < f->old->tag_count; i++) {
-        if (f->tags[i].place != FIELD_MISSING) {
-            tags[count++] = (struct rollup_tag_source){f->live->tags[f->tags[i].place].name,
-                                                       &f->old->tags[i], NULL};
+    struct rollup_tag_source *tags = sql_new(a, f->live->tag_count, sizeof *tags);
+    for (size_t i = 0; i < f->live->tag_count; i++) {
+        size_t place = field_map_old_tag(f, i);
+        tags[i].name = f->live->tags[i].name;
+        if (place != FIELD_MISSING) {
+            tags[i].kept = &f->old->tags[place];
+        } else if (!sql_failed(a->context)) {
+            tags[i].text = sql_tag_default(a, v, f->live, i);
         }
     }
-    rollup_record_put_tags(record, old_tags, tags, count);
+    return tags;
 }

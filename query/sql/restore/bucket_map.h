@@ -6,6 +6,7 @@
 
 #include "sql/restore/field_map.h"
 #include "tsdb/rollup/bucket_convert.h"
+#include "tsdb/rollup/rollup_export.h"
 
 struct bucket_map {
     struct field_map fields; /* of the tables beneath the views */
@@ -19,7 +20,8 @@ bool bucket_map_init(struct bucket_map *m, const struct restore_source *s, const
 void bucket_map_deinit(struct bucket_map *m);
 /* Rounds down. INT64_MIN stays. */
 int64_t bucket_map_old_time(const struct bucket_map *m, int64_t live_time);
-/* Appends the tags of a record (tsdb/rollup/rollup_export.h) for a series with these old tags. */
-void bucket_map_put_tags(const struct bucket_map *m, struct bytes old_tags, struct buf *record);
+/* Returns where each live tag of an old series gets its value. A new tag gets its default. */
+const struct rollup_tag_source *bucket_map_tags(const struct bucket_map *m, struct sql_arena *a,
+                                                struct tsdb_view *v);
 
 #endif

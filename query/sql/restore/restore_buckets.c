@@ -22,6 +22,7 @@ struct view_restore {
     struct restore_item *item;
     const struct table *old;
     struct bucket_map map;
+    const struct rollup_tag_source *tags; /* from bucket_map_tags() */
     struct series_cursor *cursor;
     const struct series *series; /* the next old one; NULL at the end */
     uint64_t series_count;
@@ -135,15 +136,41 @@ static void raise_boundary(struct view_restore *k, const struct tsdb_view *v)
 
 /* --- the buckets --- */
 
-static void copy_series(struct view_restore *k, struct bucket_copy *copy, const struct series *live,
-                        struct time_range times)
+/* Returns the name of a tag whose null keeps the old series from being created, or NULL. */
+static const char *lacking_tag(const struct view_restore *k)
+{
+    const struct table *t = k->map.fields.live;
+    for (size_t i = 0; i < t->tag_count; i++) {
+        const struct rollup_tag_source *tag = &k->tags[i];
+        struct bytes value;
+        if (t->tags[i].not_null && !t->tags[i].primary && tag->text == NULL &&
+            (tag->kept == NULL || !tags_find(tags_of(k), tag->kept->id, &value))) {
+            return tag->name;
+        }
+    }
+    return NULL;
+}
+
+static void copy_series(struct view_restore *k, const struct tsdb_view *v, struct bucket_copy *copy,
+                        const struct series *live, struct time_range times)
 {
     bucket_walk_begin(&copy->own, live, times);
     bucket_walk_begin(copy->source, k->series,
                       (struct time_range){bucket_map_old_time(&k->map, times.first),
                                           bucket_map_old_time(&k->map, times.last)});
-    bucket_map_put_tags(&k->map, tags_of(k),
-                        bucket_writer_begin_series(&copy->writer, times.last + 1));
+    const struct table *t = k->map.fields.live;
+    const char *lacking = lacking_tag(k);
+    struct buf *record = bucket_writer_begin_series(&copy->writer, times.last + 1);
+    if (lacking == NULL) {
+        rollup_record_put_tags(record, tags_of(k), k->tags, t->tag_count);
+    } else if (live != NULL) {
+        rollup_record_put_own_tags(record, series_tags(live, v->index), t);
+    } else if (bucket_walk_seek(copy->source, INT64_MIN) != BUCKET_WALK_END) {
+        sql_fail(k->restorer->x->context, SQLSTATE_INVALID_PARAMETER_VALUE,
+                 "an old series has no value for the tag \"%.63s\": drop its NOT NULL and repeat "
+                 "the statement, or use AS",
+                 lacking);
+    }
     bucket_copy_series(copy);
     (void)(copy->source->failure.code == ERR_OK ||
            restore_source_fail(k->source, &copy->source->failure));
@@ -174,7 +201,7 @@ static void copy_some(struct view_restore *k, const struct tsdb_view *v, const s
         struct err e;
         if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &e) == ERR_OK ||
             sql_fail_with(c, &e)) {
-            copy_series(k, &copy, s, times);
+            copy_series(k, v, &copy, s, times);
         }
         k->series = series_cursor_next(k->cursor);
         restore_report_progress(k->restorer, view->name, "series", ++k->series_count,
@@ -241,6 +268,7 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
             raise_boundary(&k, v);
             await_recomputation(&k, v);
         } else if (fits) {
+            k.tags = bucket_map_tags(&k.map, r->x->arena, v);
             copy_some(&k, v, view);
         }
         bucket_map_deinit(&k.map);

@@ -82,3 +82,35 @@ TEST(bucket_copy, totals_are_not_added_to_their_parts)
     }
     session_fixture_close(&f.session);
 }
+
+TEST(bucket_copy, a_restored_series_without_rows_gets_the_default_of_a_new_tag)
+{
+    static const char *const changes[] = {"ALTER TABLE t ADD TAG n text DEFAULT 'd'",
+                                          "ALTER TABLE t ADD TAG n text NOT NULL DEFAULT 'd'"};
+    for (size_t i = 0; i < SQL_COUNT(changes); i++) {
+        struct restore_fixture f;
+        struct session_client *c = open_tagged_history(&f);
+        restore_fixture_back_up(&f);
+        PREPARE(c, "TRUNCATE t");
+        PREPARE(c, changes[i]);
+        PREPARE(c, RESTORE_T);
+        EXPECT_RUN(c, ROWS_AND_SUM " AND n = 'd'", "3|7");
+        session_fixture_close(&f.session);
+    }
+}
+
+TEST(bucket_copy, a_restore_names_the_remedy_for_a_tag_without_a_value)
+{
+    struct restore_fixture f;
+    struct session_client *c = open_tagged_history(&f);
+    restore_fixture_back_up(&f);
+    PREPARE(c, "DELETE FROM t WHERE h = 'a'");
+    PREPARE(c, "ALTER TABLE t ADD TAG n text NOT NULL DEFAULT 'd'");
+    PREPARE(c, "ALTER TABLE t ALTER n DROP DEFAULT");
+    PREPARE(c, RESTORE_T);
+    EXPECT_CONTAINS(c->message, "drop its NOT NULL");
+    PREPARE(c, "INSERT INTO t VALUES ('2000-01-01', 8, 'a', 'x', 'own')");
+    PREPARE(c, RESTORE_T);
+    EXPECT_RUN(c, ROWS_AND_SUM " AND n = 'own'", "2|9");
+    session_fixture_close(&f.session);
+}

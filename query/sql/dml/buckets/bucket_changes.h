@@ -26,6 +26,12 @@ struct view_buckets sql_view_buckets(struct sql_arena *a, const struct table *vi
 /* Formats a stored time for a message. 'view' may also be the source table. */
 const char *sql_view_time_text(struct sql_arena *a, const struct table *view, int64_t time);
 
+/* --- tag_default.c --- */
+
+/* Returns the default of a tag as text. Returns NULL if the default is null, or on error. */
+const struct bytes *sql_tag_default(struct sql_arena *a, struct tsdb_view *v, const struct table *t,
+                                    size_t place);
+
 /* --- bucket_wait.c --- */
 
 /* Waits until the leader has stored the buckets of a committed view that are dirty now, or at least

@@ -199,36 +199,6 @@ bool view_successors_need_copy(const struct view_successors *s)
     return history_successors_need_copy(s);
 }
 
-/* Returns the default of a new tag as text. Returns NULL if the default is null, or on error. */
-static const struct bytes *default_of_tag(const struct view_successors *s, size_t place)
-{
-    struct sql_execution *x = s->x;
-    struct sql_tag_encoder encoder;
-    struct sql_list values = {0};
-    const struct bytes *kept = NULL;
-    sql_tag_encoder_init(&encoder, x->arena, s->added);
-    sql_list_add(x->arena, &values,
-                 sql_default_of(x->arena, s->added, table_tag_index(s->added, place)));
-    const struct sql_query *query =
-        sql_bind_stored(x->arena, values, NULL, &encoder.targets.columns[place]);
-    struct sql_cursor *cursor =
-        query != NULL ? sql_cursor_open(x->context, query, x->view, NULL) : NULL;
-    struct sql_batch batch;
-    struct bytes text = {0};
-    if (cursor != NULL) {
-        sql_cursor_supply(cursor, (struct sql_batch){.row_count = 1});
-    }
-    if (cursor != NULL && sql_cursor_next(cursor, &batch) &&
-        !sql_datum_at(batch.columns[0], 0).null &&
-        sql_row_writer_tag_text(encoder.writer, place, query->columns[0].type,
-                                sql_datum_at(batch.columns[0], 0).value, &text)) {
-        kept = sql_text(x->arena, text).text;
-    }
-    sql_cursor_close(cursor);
-    sql_tag_encoder_deinit(&encoder);
-    return kept;
-}
-
 /* Decides where each tag of a copied bucket's series comes from. A series keeps the tags that it
  * was created with, so a new tag gets its default even in a series that has only buckets. A tag
  * whose values come from the rows is null in such a series. */
@@ -240,7 +210,7 @@ static struct rollup_tag_source *tag_sources(const struct view_successors *s)
         struct stored_index before = {0};
         tags[i].name = name;
         if (!table_find_field(s->removed, bytes_str(name), &before)) {
-            tags[i].text = default_of_tag(s, i);
+            tags[i].text = sql_tag_default(s->x->arena, s->x->view, s->added, i);
         } else if (keeps_field(s, name)) {
             tags[i].kept = &s->removed->tags[table_field(s->removed, before).place];
         }
