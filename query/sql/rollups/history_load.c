@@ -185,20 +185,37 @@ static bool read_start(struct load *l, int64_t *start)
            fail_row(l, *start, "no bucket of the view starts at that time");
 }
 
-static void read_tags(struct load *l)
+static void require_tags(const struct load *l, int64_t start, const bool is_set[LIMIT_TAGS_MAX])
 {
+    for (size_t i = 0; i < l->source->tag_count && !sql_failed(l->context); i++) {
+        const struct tag *tag = &l->source->tags[i];
+        if (tag->not_null && !tag->primary && !is_set[i]) {
+            fail_row(
+                l, start,
+                sql_printf(l->x->arena, "it has no value for the NOT NULL tag \"%s\"", tag->name));
+            sql_hint(l->context, "Load a value into a view that groups by this tag and all primary "
+                                 "tags, or use ALTER TABLE ... DROP NOT NULL.");
+        }
+    }
+}
+
+static void read_tags(struct load *l, int64_t start)
+{
+    bool is_set[LIMIT_TAGS_MAX] = {false};
     struct rollup_tag_source *tags = sql_new(&l->scratch, l->plan.tag_count, sizeof *tags);
     for (size_t i = 0; i < l->plan.tag_count; i++) {
         size_t place = l->plan.tag_places[i];
         struct sql_datum tag = value_at(l, 1 + i);
         struct bytes text = {0};
         tags[i].name = l->source->tags[place].name;
+        is_set[place] = !tag.null;
         if (!tag.null &&
             sql_row_writer_tag_text(l->encoder.writer, place, l->plan.query->columns[1 + i].type,
                                     tag.value, &text)) {
             tags[i].text = sql_text(&l->scratch, text).text;
         }
     }
+    require_tags(l, start, is_set);
     buf_reset(&l->next_tags);
     rollup_record_put_tags(&l->next_tags, (struct bytes){0}, tags, l->plan.tag_count);
 }
@@ -366,7 +383,7 @@ static void swap(struct buf *a, struct buf *b)
  * stored, so a time that goes backward also means a duplicate. */
 static void load_row(struct load *l, int64_t start)
 {
-    read_tags(l);
+    read_tags(l, start);
     read_keys(l);
     bool is_of_series = l->has_bucket && bytes_equal(buf_bytes(&l->tags), buf_bytes(&l->next_tags));
     if (is_of_series &&

@@ -143,3 +143,24 @@ TEST(history_load, a_history_that_does_not_fit_is_refused_with_the_reason)
     EXPECT_RUN(c, LOAD, "ERROR 55000");
     session_fixture_close(&f);
 }
+
+TEST(history_load, no_loaded_bucket_has_a_null_in_a_tag_that_is_not_null)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        views_fixture_open(&f, 5, REPLACING_TABLE, "ALTER TABLE r ADD TAG g text DEFAULT 'x'");
+    PREPARE(c, "CREATE MATERIALIZED VIEW v AS SELECT " DAY
+               ", k, g, sum(v) n FROM r GROUP BY 1, 2, 3; " DAYS);
+    PREPARE(
+        c,
+        "CREATE TABLE history AS SELECT timestamptz '2020-01-01Z' b, 'new' k, NULL::text g, 1 n");
+    PREPARE(c, "BEGIN; " LOAD);
+    EXPECT_RUN(c, "ALTER TABLE r ALTER g SET NOT NULL", "ERROR 23502");
+    PREPARE(c, "ROLLBACK; UPDATE history SET g = 'y'; INSERT INTO history VALUES ('2020-01-01Z', "
+               "'a', NULL, 1)");
+    PREPARE(c, "BEGIN; " LOAD "; ALTER TABLE r ALTER g SET NOT NULL; COMMIT");
+    EXPECT_RUN(c, "SELECT k, g FROM v WHERE b < '2021-01-01' ORDER BY k", "a|x\nnew|y");
+    EXPECT_RUN(c, "REFRESH MATERIALIZED VIEW days LOAD FROZEN FROM history", "ERROR 22023");
+    EXPECT_CONTAINS(c->message, "NOT NULL tag \"g\"");
+    session_fixture_close(&f);
+}

@@ -58,6 +58,8 @@ bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context 
                                   const struct table *table, const struct table *view,
                                   int64_t last);
 
+/* Finds the next of a transaction's definition steps that changes buckets of the view. */
+bool sql_next_bucket_step(struct cursor *steps, const struct table *view, struct bytes *body);
 /* Whether the transaction has changed buckets of the view. No read sees that before the commit. */
 bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *view);
 /* Whether a statement with that list of columns loads exported buckets into the view. */

@@ -49,11 +49,10 @@ bool sql_transaction_keep_buckets(struct sql_transaction *t, struct sql_context 
     return add_step(t, c, table, &body);
 }
 
-bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *view)
+bool sql_next_bucket_step(struct cursor *steps, const struct table *view, struct bytes *body)
 {
-    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
     struct step step;
-    while (steps.size > 0 && transaction_next_step(&steps, &step, NULL) == ERR_OK) {
+    while (steps->size > 0 && transaction_next_step(steps, &step, NULL) == ERR_OK) {
         struct definition_step d;
         struct rollup_change change;
         if (definition_step_read(step.body, &d, NULL) == ERR_OK && d.command == COMMAND_ROLLUP &&
@@ -61,10 +60,18 @@ bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *v
             (change.view_id == view->id ||
              (change.view_id == 0 && bytes_equal(change.view, bytes_str(view->name)))) &&
             change.action != ROLLUP_AWAIT) {
+            *body = d.body;
             return true;
         }
     }
     return false;
+}
+
+bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *view)
+{
+    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
+    struct bytes body;
+    return sql_next_bucket_step(&steps, view, &body);
 }
 
 /* An INSERT without a column list also counts in a dump script, because pg_dump --inserts names no

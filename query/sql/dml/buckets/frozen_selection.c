@@ -12,11 +12,13 @@
 #include "sql/transaction/transaction_state.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/ended/loaded_series.h"
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/query/series_windows.h"
 #include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_twins.h"
 
 enum { TESTED_ROWS_MAX = 256 }; /* rows tested in one batch */
@@ -407,6 +409,48 @@ static enum sql_rowless_nulls find_nulls(struct sql_context *c, const struct tsd
     return found;
 }
 
+/* A series that exists keeps its tags, whatever a loaded record says. */
+static bool change_loads_null(struct sql_context *c, const struct tsdb_view *v,
+                              const struct table *view, struct bytes change, size_t place)
+{
+    const struct table *t =
+        catalog_table_of_id(sql_view_catalog(v), view->declared.rollup.source_id);
+    struct rollup_record record = {0};
+    struct cursor in = cursor_of(change);
+    bool found = false;
+    for (struct bytes encoded;
+         !found && sql_continue(c) && rollup_change_next_record(&in, &encoded);) {
+        const struct series *s = NULL;
+        struct err e;
+        if (rollup_record_read(&record, view, t, encoded, &e) == ERR_OK &&
+            record.start < record.frozen &&
+            (view_find_series(v, t, buf_bytes(&record.key), &s, &e) == ERR_OK ||
+             sql_fail_with(c, &e))) {
+            found = has_null_tag(
+                c, t, s != NULL ? series_tags(s, v->index) : buf_bytes(&record.tags), place);
+        }
+    }
+    rollup_record_deinit(&record);
+    return found;
+}
+
+/* No read sees the buckets that the transaction has loaded, so this searches its steps. */
+static bool loads_null(struct sql_execution *x, const struct tsdb_view *v, const struct table *t,
+                       size_t place)
+{
+    bool found = false;
+    bool was_paused = sql_guard_pause();
+    const struct table *view = NULL;
+    for (size_t at = 0; (view = sql_next_view_of(sql_view_catalog(v), t, &at)) != NULL;) {
+        struct cursor steps = cursor_of(buf_bytes(&x->transaction->definitions.steps));
+        for (struct bytes change; !found && sql_next_bucket_step(&steps, view, &change);) {
+            found = change_loads_null(x->context, v, view, change, place);
+        }
+    }
+    sql_guard_resume(was_paused);
+    return found;
+}
+
 enum sql_rowless_nulls sql_find_rowless_nulls(struct sql_execution *x, const struct table *t,
                                               const char *tag)
 {
@@ -417,7 +461,9 @@ enum sql_rowless_nulls sql_find_rowless_nulls(struct sql_execution *x, const str
     enum sql_rowless_nulls found = SQL_NO_ROWLESS_NULLS;
     struct table *now = catalog_table_of_id(sql_view_catalog(view), t->id);
     if (SQL_CHECK(x->context, now != NULL)) {
-        found = find_nulls(x->context, view, now, table_find_tag(now, bytes_str(tag), 0));
+        size_t place = table_find_tag(now, bytes_str(tag), 0);
+        found = loads_null(x, view, now, place) ? SQL_NULLS_IN_BUCKETS
+                                                : find_nulls(x->context, view, now, place);
     }
     sql_transaction_release(x->transaction, view);
     return found;
