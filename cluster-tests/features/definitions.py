@@ -299,6 +299,10 @@ class Keep(Step):
         history.announced |= excepted
         note_announcements(run, self.table)
 
+    def needs_checkpoint(self, before, after):
+        """The model forgets values when their EXCEPT ends, but they were lost when it began."""
+        return bool(before.history and after.history.excepted - before.history.excepted)
+
 
 @step
 class KeepDatabase(Step):
