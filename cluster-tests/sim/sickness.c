@@ -250,17 +250,25 @@ static bool has_tried_to_hand_over(const struct world *w)
     return has;
 }
 
+/* If every leader gets sick, rule H4 lets each other voter lead once. */
+static uint64_t leader_changes_max(const struct watch *t)
+{
+    if (t->episode->victim == SICK_ANY_LEADER) {
+        return t->world->node_count - 1;
+    }
+    return t->episode->victim == SICK_ALL_DISKS ? 0 : LEADER_CHANGES_MAX;
+}
+
 static void check_end_of_episode(struct watch *t)
 {
     const struct world *w = t->world;
     const struct episode *e = t->episode;
     uint64_t changes = w->counts.elections - t->elections_before;
-    uint64_t changes_max = e->victim == SICK_ALL_DISKS ? 0 : LEADER_CHANGES_MAX;
     /* The round trips of a lossy link are mostly below the floor of a slow network. */
     bool must_be_quick = has_one_sick_node(t) && e->kind != SICK_LOSSY_LINKS;
     if (w->counts.fail_stops > 0) {
         object(t, "a node has exited");
-    } else if (changes > changes_max && e->victim != SICK_SURVIVOR) {
+    } else if (changes > leader_changes_max(t) && e->victim != SICK_SURVIVOR) {
         object(t, "the leader has changed %" PRIu64 " times", changes);
     } else if (e->victim == SICK_ALL_DISKS && has_tried_to_hand_over(w)) {
         object(t, "the leader has tried to hand over");
