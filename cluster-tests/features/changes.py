@@ -382,7 +382,9 @@ class Race(Step):
     def play(self, run):
         table = run.db.tables[self.table]
         deletes, updates = (part.where.selector(table) for part in (self.delete, self.update))
-        overlaps = any(deletes(row) and updates(row) for row in table.rows)
+        # A tag that gets its present value does not change, and so decides no order.
+        keeps_site = self.update.field == "site" and self.update.value == self.delete.where.site
+        overlaps = not keeps_site and any(deletes(row) and updates(row) for row in table.rows)
         other = clients.Client(run.cluster, run.client.node, run.name, run.script.sent)
         try:
             other.sql("BEGIN")
