@@ -293,7 +293,7 @@ class Judge:
 
     def explain_warnings(self, name, outcome, taken):
         run, table = self.run, outcome.table
-        if outcome.source.history:
+        if outcome.source.history or outcome.source.has_own_keep:  # its retention outlasts history
             run.told([name], "keeps its longer one")
         if outcome.new_columns:
             run.told([name], "back, with nulls")
