@@ -245,8 +245,8 @@ TEST(frozen_selection, not_null_succeeds_where_no_rewrite_can_remove_an_empty_se
     static const char *const changes[] = {
         "BEGIN; TRUNCATE r",
         "BEGIN; DELETE FROM r WHERE g IS NULL",
-        "BEGIN; DELETE FROM r WHERE g IS NULL; COMMIT; BEGIN; ALTER TABLE r KEEP ROWS FOR 10y, 1d "
-        "FOREVER, 7d FOREVER EXCEPT (w)",
+        ("BEGIN; DELETE FROM r WHERE g IS NULL; COMMIT; BEGIN; ALTER TABLE r KEEP ROWS FOR 10y, 1d "
+         "FOREVER, 7d FOREVER EXCEPT (w)"),
     };
     struct session_fixture f;
     for (size_t i = 0; i < SQL_COUNT(changes); i++) {
