@@ -6,6 +6,7 @@
  *   3   release 0.3.0: manifest format 8, archive files that name their cluster
  *   4   release 0.4.0: manifest format 9
  *   5   release 0.5.0: manifest format 10
+ *   6   release 0.6.0: manifest format 11
  *
  * command_list.h gives the version of each command kind.
  *
@@ -33,9 +34,10 @@ enum {
     CLUSTER_VERSION_3 = 3,
     CLUSTER_VERSION_4 = 4,
     CLUSTER_VERSION_5 = 5,
+    CLUSTER_VERSION_6 = 6,
     /* The range of cluster versions that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
-    CLUSTER_VERSION_MAX = CLUSTER_VERSION_5,
+    CLUSTER_VERSION_MAX = CLUSTER_VERSION_6,
 };
 
 /* Refuses a feature that needs a higher version. The text is "<format> needs cluster version

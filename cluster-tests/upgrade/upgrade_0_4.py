@@ -55,7 +55,7 @@ class Upgrade(RollingUpgrade):
         self.use_version_5()
         self.change(2)
         c.restart(2, NEW, signal.SIGKILL)
-        self.check(5)
+        self.check(6)
         self.check_load()
         self.check_copies()
 

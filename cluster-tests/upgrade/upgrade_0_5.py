@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """The upgrade from release 0.5.0 with real processes: upgrade_0_5.py PROGRAMS [unittest options]
 
-The cluster version stays 5. Old and new nodes lead in turn under load, with one and with two new
-nodes, and must keep the same state. Every node can go back, also after a crash. The release's
-backup, dump and export must give the same buckets as its directories. One restore replays the
-archive of both releases.
+Old and new nodes lead in turn under load, with one and with two new nodes, and must keep the same
+state. Until the finalization, every node can go back, also after a crash. The release's backup,
+dump and export must give the same buckets as its directories. One restore replays the archive of
+both releases.
 """
 
 import json
@@ -32,7 +32,7 @@ class Upgrade(RollingUpgrade):
             self.load.await_writes()
             self.check(VERSION)
 
-    def test_a_cluster_is_upgraded_and_rolled_back(self):
+    def test_a_cluster_is_upgraded_rolled_back_and_finalized(self):
         self.start(OLD, NEW)
         c = self.cluster
         self.use_version_5()
@@ -45,9 +45,14 @@ class Upgrade(RollingUpgrade):
 
         self.roll(NEW, VERSION)
         status = json.loads(c.run("upgrade", "status", "--format=json").stdout)
-        self.assertFalse(status["can_finalize"])
+        self.assertTrue(status["can_finalize"])
         self.roll(OLD, VERSION)
         self.roll(NEW, VERSION)
+        c.finalize()
+        self.load.await_writes()
+        self.change(2)
+        c.restart(2, NEW, signal.SIGKILL)
+        self.check(6)
         self.check_load()
         self.check_copies()
 
