@@ -13,6 +13,7 @@ enum {
     SHUN_MS_MIN = 30000,
     SHUN_MS_MAX = 600000,
     SHUN_MEMORY_MS = 3600000,
+    LAST_LEADER_STALL_MS = 10000, /* the stall that a leader sits out if all others are shunned */
 };
 
 bool member_health_is_shunned(const struct member *m)
@@ -80,6 +81,18 @@ static void step_down(struct member *m, const char *why)
     }
 }
 
+/* Then the load may stall whichever node leads, and a step down would only start another round. */
+static bool are_all_others_shunned(const struct member *m)
+{
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
+        if (configuration_is_voter(&m->configuration, p->id) && !p->health.is_shunned) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Only a new entry shows whether the other disks work. This one changes nothing. */
 static void try_other_disks(struct member *m)
 {
@@ -122,7 +135,8 @@ static void lead_or_leave(struct member *m)
     if (!member_is_leader(m)) {
         return;
     }
-    if (m->health.is_left_behind) {
+    if (m->health.is_left_behind &&
+        (s.delay_ms >= LAST_LEADER_STALL_MS || !are_all_others_shunned(m))) {
         step_down(m, why);
     } else if (s.is_stalled) {
         try_other_disks(m);

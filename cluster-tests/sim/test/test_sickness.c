@@ -98,6 +98,20 @@ TEST(sickness, h4_a_load_that_slows_every_leader_moves_the_leadership_twice)
         "the leader has changed");
 }
 
+TEST(sickness, h4_a_load_that_stalls_every_leader_lets_each_voter_lead_once)
+{
+    struct world *w = world_create(&(struct world_options){
+        .versions = WORLD_NEWEST, .seed = 1, .nodes = 5, .calm = true, .sick = true});
+    struct episode e = {
+        .kind = SICK_SLOW_SYNCS, .victim = SICK_ANY_LEADER, .ms = 2300, .length_ms = 28000};
+    char verdict[SICKNESS_VERDICT_SIZE];
+    if (sickness_play(w, &e, verdict)) {
+        world_run(w);
+    }
+    EXPECT_STR(verdict, "");
+    world_destroy(w);
+}
+
 TEST(sickness, h5_a_lagging_follower_keeps_no_lock)
 {
     expect_rule_needed(
