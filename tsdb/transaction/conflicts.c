@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/resident_series.h"
 #include "tsdb/checkpoint/checkpoint.h"
@@ -407,7 +408,10 @@ enum err_code conflicts_check(const struct tsdb *db, struct bytes steps, uint64_
                        .index = index,
                        .after_gaps = index <= db->gaps_until,
                        .ignores_writes = db_is_weakened(db, TSDB_WEAKEN_TIME_CONFLICTS)};
-    return check_steps(&s, steps, e);
+    enum err_code code = check_steps(&s, steps, e);
+    return code == ERR_OK && catalog_cluster_version(s.version->catalog) >= CLUSTER_VERSION_6
+               ? conflicts_check_retagged(s.version->catalog, steps, snapshot, index, e)
+               : code;
 }
 
 bool conflicts_outdate_recall(const struct tsdb *db, const struct recall_step *recall,

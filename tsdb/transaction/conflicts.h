@@ -53,9 +53,13 @@ struct conflict_search {
 MUST_CHECK enum err_code conflicts_check_between(const struct conflict_search *q, bool *conflicts,
                                                  struct err *e);
 /* ERR_STATE: tags have changed between the views in a series from which the steps delete rows or
- * buckets. Applying does not check this. Also fails if ended series cannot be read. Any thread. */
+ * buckets. Also fails if ended series cannot be read. Any thread. */
 MUST_CHECK enum err_code conflicts_check_deleted_tags(const struct conflict_search *q,
                                                       struct err *e);
+/* The same on the apply lane, for the changes after 'snapshot'. The steps do not say whether the
+ * delete has read a tag. If it has not, its node proposes it again with a newer snapshot. */
+MUST_CHECK enum err_code conflicts_check_retagged(const struct catalog *catalog, struct bytes steps,
+                                                  uint64_t snapshot, uint64_t index, struct err *e);
 bool conflicts_span_checkpoint(const struct tsdb_view *before, const struct tsdb_view *now);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Compares, in two views, the tags of the series that a transaction deletes from. */
+/* Finds changed tags in the series that a transaction deletes from. */
 #include "tsdb/catalog/series.h"
 #include "tsdb/effect/effect_reader.h"
 #include "tsdb/ended/loaded_series.h"
@@ -9,7 +9,7 @@
 
 /* One table in both views. */
 struct comparison {
-    const struct conflict_search *search;
+    const struct conflict_search *search; /* it has no views on the apply lane */
     const struct table *before;
     const struct table *now;
 };
@@ -18,6 +18,10 @@ struct comparison {
 static bool begin(struct comparison *c, const struct table *t)
 {
     const struct conflict_search *q = c->search;
+    if (q->before == NULL) {
+        c->now = t;
+        return t != NULL && series_set_retagged_index(t->series) > q->snapshot;
+    }
     c->before = t != NULL ? catalog_version(q->before->version->catalog, t) : NULL;
     c->now = t != NULL ? catalog_version(q->now->version->catalog, t) : NULL;
     return c->before != NULL && c->now != NULL &&
@@ -33,6 +37,11 @@ static enum err_code refuse(const struct comparison *c, struct err *e)
 static enum err_code check_key(const struct comparison *c, struct bytes key, struct err *e)
 {
     const struct conflict_search *q = c->search;
+    if (q->before == NULL) { /* the series that the steps name have woken */
+        const struct series *s = series_set_find(c->now->series, series_key_hash(key), key);
+        return s != NULL && series_retagged_index(s, UINT64_MAX) > q->snapshot ? refuse(c, e)
+                                                                               : ERR_OK;
+    }
     const struct series *before = NULL;
     const struct series *now = NULL;
     enum err_code code = view_find_series(q->before, c->before, key, &before, e);
@@ -49,7 +58,7 @@ static enum err_code check_rows(const struct comparison *c, const struct catalog
                                 const struct step *step, struct err *e)
 {
     struct row_step rows = {0};
-    enum err_code code = row_step_read(&rows, catalog, step, false, e);
+    enum err_code code = row_step_read(&rows, catalog, step, c->search->before == NULL, e);
     for (size_t i = 0; code == ERR_OK && i < rows.old.series_count; i++) {
         code = rows.old.series[i].used ? check_key(c, rows.old.series[i].key, e) : ERR_OK;
     }
@@ -95,10 +104,10 @@ static enum err_code check_effect(struct comparison *c, const struct catalog *ca
     return ERR_OK;
 }
 
-enum err_code conflicts_check_deleted_tags(const struct conflict_search *q, struct err *e)
+static enum err_code check_steps(const struct conflict_search *q, const struct catalog *catalog,
+                                 uint64_t index, struct err *e)
 {
-    const struct catalog *catalog = q->catalog != NULL ? q->catalog : q->now->version->catalog;
-    struct step_walk walk = step_walk_begin(catalog, NULL, q->now->index);
+    struct step_walk walk = step_walk_begin(catalog, NULL, index);
     walk.is_lenient = true;
     struct effect_reader r = effect_reader_of_steps(q->steps);
     r.walk = &walk;
@@ -109,4 +118,17 @@ enum err_code conflicts_check_deleted_tags(const struct conflict_search *q, stru
     }
     step_walk_end(&walk);
     return code;
+}
+
+enum err_code conflicts_check_deleted_tags(const struct conflict_search *q, struct err *e)
+{
+    return check_steps(q, q->catalog != NULL ? q->catalog : q->now->version->catalog, q->now->index,
+                       e);
+}
+
+enum err_code conflicts_check_retagged(const struct catalog *catalog, struct bytes steps,
+                                       uint64_t snapshot, uint64_t index, struct err *e)
+{
+    return check_steps(&(struct conflict_search){.steps = steps, .snapshot = snapshot}, catalog,
+                       index, e);
 }

@@ -317,7 +317,9 @@ static void run_delete(struct sql_execution *x)
         !table_is_temporary(plan->table) &&
         (d->where == NULL ? x->row_count > 0 : plan->by_series != NULL && x->row_count > 1);
     x->transaction->now.deletes_by_tag |=
-        plan->reads_changing_tag && x->transaction->state == SQL_BLOCK;
+        plan->reads_changing_tag &&
+        (x->transaction->state == SQL_BLOCK ||
+         catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6);
     if (plan->frozen != NULL) {
         sql_settle_deleted_buckets(x, plan->frozen, is_purge);
     }

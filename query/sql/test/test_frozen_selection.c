@@ -139,17 +139,19 @@ TEST(frozen_selection, a_delete_by_a_tag_conflicts_with_a_change_of_that_tag)
         {"DELETE FROM r WHERE g IS NULL", "UPDATE r SET g = 'x' WHERE k = 'b'", "COMMIT"},
         {"DELETE FROM r WHERE k = 'a'", "UPDATE r SET g = 'x'", "COMMIT"},
     };
-    for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
+    /* At cluster version 6, only applying the commit notices the change. */
+    for (size_t i = 0; i < 4 * SQL_COUNT(cases); i++) {
         struct session_fixture f;
         struct session_client other;
         struct session_client *c = open_purged(&f);
+        EXPECT_OK(raise_cluster_version(&f.node.store, i % 4 < 2 ? 5 : 6));
         test_context("case %zu", i);
         session_connect(&other, &f.node);
         EXPECT_OK(set_setting(&f.node.store, "xact_logged_delete_rows", i % 2 == 0 ? "0" : "1000"));
         PREPARE(c, "BEGIN");
-        PREPARE(c, cases[i / 2][0]);
-        PREPARE(&other, cases[i / 2][1]);
-        EXPECT_RUN(c, "COMMIT", cases[i / 2][2]);
+        PREPARE(c, cases[i / 4][0]);
+        PREPARE(&other, cases[i / 4][1]);
+        EXPECT_RUN(c, "COMMIT", cases[i / 4][2]);
         session_disconnect(&other);
         session_fixture_close(&f);
     }

@@ -216,8 +216,10 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
 {
     struct err e;
     enum err_code code = ERR_STATE;
+    /* Before cluster version 6, applying a delete does not look for changed tags. */
+    bool checks_tags = t->now.deletes_by_tag && cluster_version_of(t) < CLUSTER_VERSION_6;
     for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && code == ERR_STATE; attempt++) {
-        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE || t->now.deletes_by_tag) &&
+        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE || checks_tags) &&
             !renew_snapshot(t, c, attempt > 0)) {
             return false;
         }

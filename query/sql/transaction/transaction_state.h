@@ -31,7 +31,7 @@ struct sql_progress {
     bool has_changes;    /* some step is not a plain write */
     bool is_wide;        /* this and is_later_batch go into struct stamp */
     bool is_later_batch;
-    bool deletes_by_tag; /* a DELETE in a block has read a tag that others can change */
+    bool deletes_by_tag; /* a DELETE has read a tag that others can change */
     uint64_t undo_rows;  /* rows updated or deleted */
     uint64_t undo_size;  /* bytes of the old values of updated and deleted rows */
     size_t deferred_count;
