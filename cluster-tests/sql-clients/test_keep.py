@@ -254,10 +254,13 @@ class Keep(fixture.ClientTest):
     def test_whatever_removes_history_counts_it_and_keeps_a_checkpoint(self):
         keep = "KEEP ROWS FOR 100y, 1h FOREVER"
         for name, change, cause in (
-                ("a", f"{keep} EXCEPT (v)", "drop history"),
-                ("b", f"{keep} EXCEPT (v) \\; ALTER TABLE b {keep}", "drop history"),
-                ("c", "ALTER v TYPE int8 USING v * 2", "rewrite"),
-                ("d", "SET (tsdb.segmentby = 'v')", "rewrite")):
+                ("a", f"ALTER TABLE a {keep} EXCEPT (v)", "drop history"),
+                ("b", f"ALTER TABLE b {keep} EXCEPT (v) \\; ALTER TABLE b {keep}", "drop history"),
+                ("c", "ALTER TABLE c ALTER v TYPE int8 USING v * 2", "rewrite"),
+                ("d", "ALTER TABLE d SET (tsdb.segmentby = 'v')", "rewrite"),
+                ("e", "ALTER TABLE e DROP HISTORY", "drop history"),
+                ("f", "ALTER TABLE f DROP v", "drop column"),
+                ("g", "TRUNCATE g", "(truncate|rewrite|delete)")):
             with self.subTest(change):
                 self.query(f"""CREATE TABLE {name} (ts timestamptz, k text, v int)
                     WITH (tsdb.hypertable, tsdb.segmentby = 'k'); ALTER TABLE {name} {keep};
@@ -265,7 +268,7 @@ class Keep(fixture.ClientTest):
                     FROM generate_series(0, 47) i""")
                 self.query(f"SELECT drop_chunks('{name}', timestamptz '2024-01-02Z')")
                 self.query("CHECKPOINT")
-                self.assertRegex(self.messages(f"ALTER TABLE {name} {change}"),
+                self.assertRegex(self.messages(change),
                                  "24 frozen buckets before 2024-01-02.* RESTORE TABLE ... AS")
                 self.assertRegex(self.query("SHOW CHECKPOINTS"),
                                  rf"{cause}.*\b{self.database}\.{name}\b")

@@ -308,8 +308,11 @@ static struct sql_list describe_old_rows(struct sql_execution *x, const struct c
     const struct table *t = NULL;
     for (size_t at = 0; sql_continue(x->context) &&
                         (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
-        const char *warning =
-            history_follows_database(t) ? expiring_rows_beyond_history(x, t, &k->policy) : NULL;
+        if (!history_follows_database(t)) {
+            continue;
+        }
+        const char *warning = k->drops ? expiring_rows_removed_history(x, t, NULL)
+                                       : expiring_rows_beyond_history(x, t, &k->policy);
         if (warning != NULL) {
             sql_list_add(x->arena, &warnings, sql_string(x->arena, bytes_str(warning)));
         }
@@ -400,6 +403,9 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         return;
     }
     if (k->drops) {
+        for (uint32_t i = 0; i < old_rows.count; i++) {
+            expiring_rows_notify(x, old_rows.items[i]);
+        }
         keep_tell_of_drop(x, name, d != NULL ? d->retention_ms : 0);
         return;
     }

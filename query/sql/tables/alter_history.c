@@ -124,6 +124,7 @@ static void run_drop(struct table_draft *d)
     (void)set_excepted(d->table, (struct sql_list){0});
     d->table->declared.history = (struct history_policy){.is_own = true};
     if (table_draft_put(d) != NULL && table_has_history(d->before)) {
+        expiring_rows_notify(d->x, expiring_rows_removed_history(d->x, d->before, NULL));
         keep_tell_of_drop(d->x, d->table->name, d->table->retention_ms);
     }
 }

@@ -3,6 +3,7 @@
  * the other. The rest changes one draft, so the rows are rewritten at most once. */
 #include "sql/hypertables/hypertables.h"
 #include "sql/tables/alter_history.h"
+#include "sql/transaction/relations/expiring_rows.h"
 
 void notify_of_owner(struct sql_execution *x)
 {
@@ -285,14 +286,37 @@ void run_alter_actions(struct sql_execution *x, struct sql_named named, struct s
     }
 }
 
+static struct sql_list describe_dropped_history(struct sql_execution *x, const struct table *t,
+                                                struct sql_list actions)
+{
+    struct sql_list notices = {0};
+    for (uint32_t i = 0; t != NULL && i < actions.count; i++) {
+        const struct table_action *a = actions.items[i];
+        struct stored_index index;
+        if (a->kind == ACTION_DROP_COLUMN && table_has_history(t) &&
+            find_column(t, subject_of(a), &index) &&
+            !table_field(t, index).declared->lacks_history) {
+            sql_list_add(x->arena, &notices,
+                         (void *)(uintptr_t)expiring_rows_removed_history(x, t, subject_of(a)));
+        }
+    }
+    return notices;
+}
+
 static void run_alter_table(struct sql_execution *x)
 {
     struct alter_table alter = *(const struct alter_table *)x->tree;
     sql_execution_newest_catalog(x, false);
     struct sql_named named = sql_named_find(x, alter.name, SQL_RELATION_ANY, alter.if_exists);
-    if (!alter_history_run(x, named, &alter) && !alter_plain_table(x, &named, &alter) &&
-        named.table != NULL) {
+    if (alter_history_run(x, named, &alter)) {
+        return;
+    }
+    struct sql_list notices = describe_dropped_history(x, named.table, alter.actions);
+    if (!alter_plain_table(x, &named, &alter) && named.table != NULL) {
         run_alter_actions(x, named, alter.actions);
+    }
+    for (uint32_t i = 0; i < notices.count; i++) {
+        expiring_rows_notify(x, notices.items[i]);
     }
 }
 

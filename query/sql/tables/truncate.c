@@ -2,6 +2,7 @@
 /* Parses and runs TRUNCATE, including CASCADE and RESTART IDENTITY. */
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
 struct truncation {
@@ -120,6 +121,7 @@ static void run_truncate(struct sql_execution *x)
     }
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         const struct table *t = tables.items[i];
+        const char *removal = expiring_rows_removed_history(x, t, NULL);
         sql_settle_truncated_buckets(x, t);
         if (t->declared.needs_sql && !table_is_temporary(t)) {
             truncate_declared(x, t, tables);
@@ -129,6 +131,7 @@ static void run_truncate(struct sql_execution *x)
         if (s->restarts) {
             restart_sequences(x, t);
         }
+        expiring_rows_notify(x, removal);
     }
 }
 

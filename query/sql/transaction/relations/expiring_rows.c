@@ -202,3 +202,20 @@ const char *expiring_rows_lost_history(struct sql_execution *x, const struct tab
             ? ". RESTORE TABLE ... AS makes a copy with the old history: see SHOW CHECKPOINTS"
             : "");
 }
+
+const char *expiring_rows_removed_history(struct sql_execution *x, const struct table *t,
+                                          const char *column)
+{
+    const char *loss = sql_failed(x->context) ? "" : expiring_rows_lost_history(x, t);
+    return loss[0] == '\0' ? NULL
+                           : sql_printf(x->arena, "the history of %s \"%.63s\" is removed%s",
+                                        column != NULL ? "column" : "table",
+                                        column != NULL ? column : t->name, loss);
+}
+
+void expiring_rows_notify(struct sql_execution *x, const char *notice)
+{
+    if (notice != NULL && !sql_failed(x->context)) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION, "%s", notice);
+    }
+}

@@ -20,5 +20,11 @@ void expiring_rows_report(struct sql_execution *x, const char *warning);
 /* Returns the end of a warning about a change that removes values from the history of 't'. It counts
  * the committed frozen buckets, and names the way back. It is empty if there are none. */
 const char *expiring_rows_lost_history(struct sql_execution *x, const struct table *t);
+/* Returns the notice for a statement that removes the history of 't', or that of its 'column' unless
+ * this is NULL. Returns NULL if there are no frozen buckets. */
+const char *expiring_rows_removed_history(struct sql_execution *x, const struct table *t,
+                                          const char *column);
+/* Sends such a notice, unless it is NULL or the statement has failed. */
+void expiring_rows_notify(struct sql_execution *x, const char *notice);
 
 #endif
