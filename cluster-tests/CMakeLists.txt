@@ -168,7 +168,7 @@ cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
 cluster_python_test(table_roles sql/table_roles.py SKIP_CODE)
 foreach(client psql tools psycopg asyncpg sqlalchemy jdbc dashboards manual
-        describe timescale exporter rails tool_statements analysts history_forms)
+        describe timescale exporter rails tool_statements analysts history_forms history_gaps)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
 foreach(client downsampling dump go keep migrations routing)

@@ -45,7 +45,7 @@ enum err_code rollup_change_read(struct bytes body, struct rollup_change *out, s
         wire_to_count(PB_ROLLUP_CHANGE_KEYS, &item_count),
         wire_to_count(PB_ROLLUP_CHANGE_RECORDS, &item_count),
     };
-    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_UNFREEZE ||
+    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_COVER ||
         (out->index != 0 && action != ROLLUP_UNFREEZE)) {
         return err_set(e, ERR_INVALID, "the change of a materialized view is malformed");
     }
@@ -70,7 +70,22 @@ bool rollup_change_next_key(struct cursor *body, struct bytes *key)
     return next_item(body, PB_ROLLUP_CHANGE_KEYS, key);
 }
 
+static bool next_record(struct cursor *body, bool is_gap, struct bytes *record)
+{
+    while (next_item(body, PB_ROLLUP_CHANGE_RECORDS, record)) {
+        if (rollup_record_is_gap(*record) == is_gap) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool rollup_change_next_record(struct cursor *body, struct bytes *record)
 {
-    return next_item(body, PB_ROLLUP_CHANGE_RECORDS, record);
+    return next_record(body, false, record);
+}
+
+bool rollup_change_next_gap(struct cursor *body, struct bytes *record)
+{
+    return next_record(body, true, record);
 }

@@ -27,7 +27,18 @@ enum rollup_action {
     ROLLUP_DISCARD,
     /* Lowers the frozen boundary from after 'last' to 'first' (rule R19). Needs cluster version 5. */
     ROLLUP_UNFREEZE,
+    /* Only applies its records of gaps. As a transaction step it names the view's source table, and
+     * needs the right to update it or to delete from it. Needs cluster version 6. */
+    ROLLUP_COVER,
 };
+
+/* The first byte of a record that has a gap (tsdb/rollup/rollup_coverage.h) in place of buckets. */
+enum { ROLLUP_GAP_FORMAT = 0x47 };
+
+static inline bool rollup_record_is_gap(struct bytes record)
+{
+    return record.size > 0 && record.data[0] == ROLLUP_GAP_FORMAT;
+}
 
 struct rollup_change {
     struct bytes database;
@@ -48,8 +59,10 @@ void rollup_change_put_record(struct buf *body, struct bytes record);
 /* Returns ERR_INVALID if the body is malformed. */
 MUST_CHECK enum err_code rollup_change_read(struct bytes body, struct rollup_change *out,
                                             struct err *e);
-/* The next key or record of a body that rollup_change_read() has accepted; false at its end. */
+/* The next key, record of buckets or record of a gap in a body that rollup_change_read() has
+ * accepted; false at its end. */
 bool rollup_change_next_key(struct cursor *body, struct bytes *key);
 bool rollup_change_next_record(struct cursor *body, struct bytes *record);
+bool rollup_change_next_gap(struct cursor *body, struct bytes *record);
 
 #endif

@@ -9,7 +9,7 @@ a known fault. So later answers are still judged exactly.
 import collections
 from unittest.mock import ANY
 
-from model import NEVER, floor, grouped
+from model import LATER_VIEW, NEVER, STALE, floor, grouped
 
 SUMS, ENDS = ("count", "sum"), ("count", "first", "last")  # ENDS: where history has no sums
 NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
@@ -70,11 +70,16 @@ class TableAudit:
     def __init__(self, run, name, table, old):
         self.run, self.name, self.table, self.old = run, name, table, old
         self.sources, source_facts = run.sources.get(name, ((), ()))
+        self.gaps = []  # of the last query
         self.facts = [table.kind_name, *source_facts]
         self.facts += ["no expired rows before"] * bool(old and not old.expired())
 
     def ask(self, text):
-        return self.run.ask(text, 1)
+        """The model follows the buckets of two kinds of gap, so it sets their warnings aside."""
+        reply = self.run.ask(text, 1)
+        self.gaps = [text for text in reply.warnings if STALE in text or LATER_VIEW in text]
+        reply.warnings = [text for text in reply.warnings if text not in self.gaps]
+        return reply
 
     def check(self, summaries):
         table = self.table
@@ -194,9 +199,9 @@ class TableAudit:
         # A warning gives one of the table's summaries as an example.
         if (noun, state) in run.step.excusable and (is_frozen or state != "unchanged") and run.told(
                 [self.name, *self.table.views], NOT_FOLLOWED):
+            if not self.gaps and (noun == "history" or "CreateView" in run.facts):
+                run.report("a gap is not recorded", detail, *self.facts, noun)
             return
-        # No rows stand for a bucket that has a first and a last value, but no count.
-        has_only_ends = {"cast", "from numeric"} <= run.facts
-        report = run.fail if state == "unexplained" or has_only_ends else run.report
+        report = run.fail if state == "unexplained" else run.report
         report(f"a wrong bucket of {noun}", detail, *self.facts, state, *facts,
                "frozen" if is_frozen else "not frozen")

@@ -16,12 +16,15 @@ LARGE_COUNT = 8  # a change of so many rows, and of half of its table, needs a c
 
 def explain_reach(run, name, start, end):
     """The manual lets these warnings go by the range of times alone."""
-    table = run.before.tables[name]
+    table, is_told = run.before.tables[name], False
     for summary_name, summary in table.named_summaries(name).items():
         if start < summary.frozen_until:
-            run.told([summary_name.split("@")[0]], "still count|not counted in|samples are deleted")
+            is_told |= run.told([summary_name.split("@")[0]],
+                                "still count|not counted in|samples are deleted")
         if getattr(summary, "has_offset", False) and end > summary.frozen_until:
             run.told([summary_name], OFFSET)
+    if is_told and table.history:
+        run.db.tables[name].history.announced |= {"changes"}
 
 
 def note_announcements(run, name):

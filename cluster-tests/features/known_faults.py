@@ -33,13 +33,6 @@ FAULTS = [
           HISTORY, {"Write", "frozen", "unchanged", "old bucket"}),
     Fault("late-expiry", "storage 9", "Late rows count while history is empty, and leave none.",
           HISTORY, {"purge", "frozen before", "no expired rows before"}),
-    # --- history: definitions ---
-    Fault("using", "wrong 4", "After a conversion with USING, blank history seems whole.",
-          HISTORY, {"Convert", "USING", "frozen", "a blank column"}),
-    Fault("numeric-cast", "tools 1", "After a cast from numeric, missing sums seem whole.",
-          HISTORY, {"Convert", "cast", "from numeric", "frozen", "a blank column"}),
-    Fault("except-ends", "wrong 4", "When an EXCEPT ends, the blank history seems whole.",
-          HISTORY, {"Keep", "frozen", "a blank column"}),
     # --- history: queries ---
     Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",
           "a wrong answer", {"without the stored rows of frozen buckets"}),

@@ -22,6 +22,8 @@ DAYS = 4  # that have rows
 ORIGIN = (int(datetime.datetime.now(datetime.UTC).timestamp()) // DAY - DAYS - 3) * DAY
 NEVER, ALWAYS = -10**9, 10**9
 TYPES = ["int4", "int8", "float8", "numeric(15)", "numeric"]
+# The warnings of a query that meets a gap in the coverage.
+STALE, LACKING, LATER_VIEW = "may be out of date", "may be incomplete", "before the view was"
 new_id = itertools.count(1).__next__
 
 
@@ -89,7 +91,9 @@ class Summary:
 class History(Summary):
     levels: tuple = ()
     excepted: frozenset = frozenset()  # lineages
-    announced: frozenset = frozenset()  # lineages, or "job": a statement said that it lacks them
+    # Lineages, "job" or "rows": a statement said that history lacks them. "changes": a statement
+    # said that it does not reach the frozen buckets.
+    announced: frozenset = frozenset()
 
 
 @dataclasses.dataclass

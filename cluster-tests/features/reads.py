@@ -1,10 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Queries and rules. An answer equals the model's, or has a warning that is true and needed."""
 
+import re
 
 from changes import Where
 from clients import Reply, plain
-from model import ALWAYS, DAY, DAYS, HOUR, NEVER, ORIGIN, floor, grouped
+from model import ALWAYS, DAY, DAYS, HOUR, LACKING, NEVER, ORIGIN, STALE, floor, grouped
 from step import JOBS, Step, step
 
 TIE = "any"  # the first or last value of several rows with one time
@@ -19,6 +20,7 @@ FORMS = {"SQL": ["plain"] * 5 + ["scaled", "distinct", "filtered", "unbounded"],
 MAY_NEED_ROWS = {"filtered", "unbounded", "subquery", "distinct times"}  # history answers the rest
 THRESHOLD = 300  # of the form "filtered"
 SHORT = "expired|history"  # words of the warnings about a short answer
+RESOLUTION = "is read from its history"  # a notice, which InfluxQL joins to its warnings
 
 
 @step
@@ -156,10 +158,18 @@ class Query(Step):
             if equals(self.evaluate(table, table.expired() + [
                     row for row in table.rows if row.time >= history.frozen_until])):
                 run.facts.add("without the stored rows of frozen buckets")
-            if run.told(None if self.via == "PromQL" else [self.table], SHORT):
+            is_stale = "changes" in history.announced and run.told([self.table], STALE)
+            # The audit cannot follow the old values of a column that history lacks elsewhere.
+            if is_stale and (self.needs(table) - {"job"}) & history.announced:
+                run.facts.add("unknown old values")
+            reply.warnings = [part for text in reply.warnings
+                              for part in re.split("; (?=the result|\")", text)
+                              if not (is_stale and STALE in part) and RESOLUTION not in part]
+            if any(re.search(SHORT, text) for text in reply.warnings) and run.told(
+                    None if self.via == "PromQL" else [self.table], SHORT):
                 self.judge_warning(run, table, reply, equals(self.evaluate(table, table.rows)))
                 return
-        if not is_right:
+        if not is_right and "unknown old values" not in run.facts:
             run.report("a wrong answer", f"{found}, and the model has {wanted}",
                        *["only stored rows"] * equals(self.evaluate(table, table.rows)))
 
@@ -170,15 +180,19 @@ class Query(Step):
             run.report("a wrong answer", f"{reply.rows} is not that of the stored rows", "warned")
         # A cut has its own warning, which excuses only the times at which the rows count.
         if self.via != "PromQL" and all("may be inexact" in text for text in reply.warnings) and (
-                not run.facts & {"each bucket counts at its start", "history lacks stored rows"}):
+                not run.facts & {"each bucket counts at its start", "history lacks stored rows",
+                                 "unknown old values"}):
             run.report("a wrong answer", f"{reply.rows} is not that of whole buckets", "warned")
-        needed = {table.columns[self.column].lineage} if self.column else set()
-        needed |= {"job"} if self.by_job or self.where.job else set()
+        needed = self.needs(table)
         if not (self.form in MAY_NEED_ROWS or "cuts a bucket" in run.facts
                 or needed & table.history.announced):
             run.report("history does not answer", reply.warnings[0],
                        *[f"of {table.columns[self.column].type}"] if self.column else [],
                        *["by job"] * ("job" in needed))
+
+    def needs(self, table):
+        return {"rows", *[table.columns[name].lineage for name in [self.column] if name],
+                *["job"] * bool(self.by_job or self.where.job)}
 
     def reaches_history(self, table):
         """The manual lets the warning go by the range of times alone."""
@@ -220,6 +234,9 @@ class CreateRule(Step):
         if table.history and query.reaches_history(table) and (
                 self.form != "plain" or not table.kind.has_tags):
             run.told([self.table], SHORT)
+        for subject, words in ("changes", STALE), ("rows", LACKING):
+            if table.history and subject in table.history.announced:
+                run.told([self.table], words)
 
 
 @step

@@ -270,6 +270,10 @@ class History(unittest.TestCase):
         path = f"/prometheus/{self.kept}/api/v1/admin/tsdb/delete_series?match[]=loop_total"
         response = web.request(self.nodes.https[0], "POST", f"{path}&end={END}", b"", self.login)
         self.assertIn("history", response.json()["warnings"][0])
+        for metric, is_stale in ("loop_total", True), ("steady_total", False):
+            reply = web.request(self.nodes.https[0], "GET", f"/prometheus/{self.kept}/api/v1/query"
+                                f"?query=max_over_time({metric}[9d])", b"", self.login)
+            self.assertEqual("counts deleted rows" in str(reply.json()), is_stale, reply.body)
         response = web.request(self.nodes.https[0], "POST", path, b"", self.login)
         self.assertEqual(response.status, 204, response.body)
         self.assertEqual(self.ask(self.kept, "label/__name__/values"), ["steady_total"])

@@ -12,8 +12,8 @@ const COLUMNS = [['Table', 'subject'], ['Rows (estimate)', 'number'], ['Size', '
   ['Retention'], ['Lag', 'number'], [element('span.unseen', 'Actions'), 'number']];
 const SIZES = 'SELECT relname, n_live_tup, pg_total_relation_size(relid) AS bytes FROM pg_stat_user_tables';
 const BUCKETS = `SELECT relname, stored_buckets AS n_live_tup, size_bytes AS bytes, 1000 * extract(epoch FROM lag) AS lag_ms,
-  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total, omits FROM pg_stat_materialized_views
-  ORDER BY bucket_width`;
+  1000 * extract(epoch FROM retention) AS retention_ms, fill_series_done, fill_series_total, omits, gaps
+  FROM pg_stat_materialized_views ORDER BY bucket_width`;
 const DISK = 'SELECT kind, sum(bytes) AS bytes FROM pg_stat_disk GROUP BY kind ORDER BY 2 DESC, 1';
 const DISK_COLUMNS = [['Used by', 'subject'], ['Size', 'number'], ['Share', 'number']];
 const DISK_USERS = {
@@ -46,8 +46,9 @@ function retentionOf(subject, sizes) {
 function levelsOf({ name }, tables, sizes) {
   const levels = [...sizes.values()].filter(({ relname }) => relname.replace(/@\w+$/, '') === name && !tables.has(relname));
   const lines = levels.map(level => element('div.muted', `${level.relname.slice(name.length + 1)} history: `, retentionOf({}, level)));
-  const omits = levels.length > 0 && levels[0].omits;
-  return omits ? [...lines, Object.assign(element('div.muted', `omits ${clip(omits, 60)}`), { title: omits })] : lines;
+  const { omits, gaps } = levels[levels.length - 1] || sizes.get(name) || {}; // the last level has the gaps of all
+  const note = (label, text) => (text ? [Object.assign(element('div.muted', label + clip(text, 60)), { title: text })] : []);
+  return [...lines, ...note('omits ', omits), ...note('', gaps)];
 }
 
 function lagOf({ lag_ms: lag, fill_series_done: done, fill_series_total: total }) {

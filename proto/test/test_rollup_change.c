@@ -142,7 +142,7 @@ TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);
     struct buf body = make_body(ROLLUP_AWAIT);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_UNFREEZE + 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_COVER + 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }
@@ -210,4 +210,28 @@ TEST(rollup_change, the_commands_are_as_durable_as_rows_and_need_the_third_clust
         EXPECT(!command_is_metadata(kinds[i]));
         EXPECT_UINT(command_cluster_version(kinds[i]), CLUSTER_VERSION_3);
     }
+}
+
+TEST(rollup_change, records_of_gaps_and_of_buckets_are_read_apart)
+{
+    static const uint8_t gap[] = {ROLLUP_GAP_FORMAT, 0};
+    struct buf body = {0};
+    rollup_change_put(&body, &(struct rollup_change){.action = ROLLUP_COVER});
+    rollup_change_put_record(&body, bytes_str(""));
+    rollup_change_put_record(&body, bytes_of(gap, sizeof gap));
+    rollup_change_put_record(&body, bytes_str("buckets"));
+    struct rollup_change change;
+    EXPECT_OK(rollup_change_read(buf_bytes(&body), &change, NULL));
+    struct bytes record = {0};
+    struct cursor in = cursor_of(buf_bytes(&body));
+    EXPECT(rollup_change_next_record(&in, &record));
+    EXPECT_UINT(record.size, 0);
+    EXPECT(rollup_change_next_record(&in, &record));
+    EXPECT(bytes_equal(record, bytes_str("buckets")));
+    EXPECT(!rollup_change_next_record(&in, &record));
+    in = cursor_of(buf_bytes(&body));
+    EXPECT(rollup_change_next_gap(&in, &record));
+    EXPECT(bytes_equal(record, bytes_of(gap, sizeof gap)));
+    EXPECT(!rollup_change_next_gap(&in, &record));
+    buf_deinit(&body);
 }

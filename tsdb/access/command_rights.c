@@ -60,6 +60,21 @@ static enum err_code check_changes(const struct access *a, struct actor actor, s
     return code;
 }
 
+/* A step that deletes from a level of history names its table, as ROLLUP_KEEP does. */
+static unsigned rights_of_definition(const struct definition_step *d)
+{
+    struct rollup_change change;
+    if (d->command != COMMAND_ROLLUP || rollup_change_read(d->body, &change, NULL) != ERR_OK) {
+        return ACCESS_DEFINE;
+    }
+    if (change.action == ROLLUP_COVER) {
+        return ACCESS_UPDATE | ACCESS_DELETE | ACCESS_DEFINE;
+    }
+    bool keeps = change.action == ROLLUP_KEEP ||
+                 (change.action == ROLLUP_DELETE && !bytes_equal(change.view, d->table));
+    return keeps ? ACCESS_DELETE : ACCESS_DEFINE;
+}
+
 static enum err_code check_definition(const struct access *a, struct actor actor, struct bytes body,
                                       struct err *e)
 {
@@ -68,13 +83,7 @@ static enum err_code check_definition(const struct access *a, struct actor actor
     if (code != ERR_OK || d.command == COMMAND_ACCESS) {
         return code == ERR_OK ? check_changes(a, actor, d.body, e) : code;
     }
-    struct rollup_change change;
-    /* A step that deletes from a level of history names its table, as ROLLUP_KEEP does. */
-    bool keeps = d.command == COMMAND_ROLLUP &&
-                 rollup_change_read(d.body, &change, NULL) == ERR_OK &&
-                 (change.action == ROLLUP_KEEP ||
-                  (change.action == ROLLUP_DELETE && !bytes_equal(change.view, d.table)));
-    return access_need(a, actor, keeps ? ACCESS_DELETE : ACCESS_DEFINE, d.database, d.table, e);
+    return access_need(a, actor, rights_of_definition(&d), d.database, d.table, e);
 }
 
 /* Checks the rights for one step of a transaction. Steps that reserve keys, set counters or reopen

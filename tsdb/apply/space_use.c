@@ -22,6 +22,7 @@ static enum space_use use_of_bucket_change(const struct logged_effect *x)
     switch (x->action) {
     case ROLLUP_FREEZE:
     case ROLLUP_KEEP:
+    case ROLLUP_COVER:
         return SPACE_USE_DROPS;
     case ROLLUP_DELETE:
     case ROLLUP_DISCARD:

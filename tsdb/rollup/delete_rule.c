@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "tsdb/catalog/history.h"
+#include "tsdb/query/buckets.h"
 #include "tsdb/rollup/rollup_state.h"
 
 /* The columns are history, a view with a start_offset, and any other view. */
@@ -57,20 +58,52 @@ struct time_range history_starts_within(const struct table *level, struct time_r
                              : (struct time_range){1, 0};
 }
 
-static bool is_inside(const struct rollup_state *s, int64_t time)
+/* Finds the frozen bucket of 'time' in the coarsest level that has one. */
+static bool find_frozen(const struct version *v, const struct table *t, int64_t time,
+                        struct time_range *out)
 {
-    return time < s->frozen && rollup_round_down(&s->scale, time) != time;
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    for (size_t i = history_levels_of(v->catalog, t, levels); i-- > 0;) {
+        const struct rollup_state *s = rollups_find(v->rollups, levels[i]->id);
+        if (s != NULL && time < s->frozen) {
+            bucket_range(&s->scale, time, &out->first, &out->last);
+            return true;
+        }
+    }
+    return false;
 }
 
 bool history_is_cut(const struct version *v, const struct table *t, struct time_range times)
 {
-    const struct table *levels[ROLLUP_LEVELS_MAX];
-    size_t count = history_levels_of(v->catalog, t, levels);
-    bool is = false;
-    for (size_t i = 0; i < count; i++) {
-        const struct rollup_state *s = rollups_find(v->rollups, levels[i]->id);
-        is |= s != NULL && (is_inside(s, times.first) ||
-                            (times.last < INT64_MAX && is_inside(s, times.last + 1)));
+    struct time_range cut[2];
+    return history_passed_times(v, t, times, true, cut) > 0;
+}
+
+size_t history_passed_times(const struct version *v, const struct table *t, struct time_range times,
+                            bool removes, struct time_range out[2])
+{
+    bool starts_frozen = find_frozen(v, t, times.first, &out[0]);
+    struct time_range end = {0};
+    bool ends_frozen = find_frozen(v, t, times.last, &end);
+    if (removes) {
+        size_t count = starts_frozen && out[0].first != times.first ? 1 : 0;
+        out[count] = end;
+        return count + (ends_frozen && end.last != times.last ? 1 : 0);
     }
-    return is;
+    if (!starts_frozen || times.first > times.last) {
+        return 0;
+    }
+    out[0].last = ends_frozen ? end.last : history_boundary(v, t) - 1;
+    return 1;
+}
+
+int64_t history_boundary(const struct version *v, const struct table *t)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    int64_t end = INT64_MIN;
+    for (size_t i = history_levels_of(v->catalog, t, levels); i-- > 0;) {
+        const struct rollup_state *s = rollups_find(v->rollups, levels[i]->id);
+        end = s != NULL && s->frozen > end ? s->frozen : end;
+    }
+    return end;
 }

@@ -45,5 +45,11 @@ enum bucket_fate delete_rule_fate(struct delete_shape shape, enum bucket_holder 
 struct time_range history_starts_within(const struct table *level, struct time_range times);
 /* Whether an end of 'times' lies inside a frozen bucket of the table's history. */
 bool history_is_cut(const struct version *v, const struct table *t, struct time_range times);
+/* Gives the whole frozen buckets of history that a change of 'times' passes over, and returns the
+ * number of ranges. If the change 'removes' history, those are only the buckets that it cuts. */
+size_t history_passed_times(const struct version *v, const struct table *t, struct time_range times,
+                            bool removes, struct time_range out[2]);
+/* The end of the times that any level has frozen, or INT64_MIN. */
+int64_t history_boundary(const struct version *v, const struct table *t);
 
 #endif

@@ -2,6 +2,7 @@
 /* Keeps the levels of history in step with their definitions, and with deletes. */
 #include "tsdb/rollup/history_hooks.h"
 
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/core/id_list.h"
@@ -10,6 +11,63 @@
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_store.h"
 #include "tsdb/rollup/rollup_twins.h"
+
+static bool records_gaps(const struct catalog *c)
+{
+    return catalog_cluster_version(c) >= CLUSTER_VERSION_6;
+}
+
+/* A column that is new has had no values, and so gets no gap. */
+static void add_gained(struct rollup_state *s, const struct table *old_source,
+                       const struct rollup_definition *old, const struct rollup_definition *d)
+{
+    for (size_t i = 0; old_source != NULL && s->frozen > INT64_MIN && i < d->measure_count; i++) {
+        const struct rollup_measure *m = &d->measures[i];
+        if (m->word_id < old->history.word_id_next || m->column_id >= old_source->column_id_next) {
+            continue;
+        }
+        const struct rollup_measure count = {.function = MEASURE_COUNT, .column_id = m->column_id};
+        bool had_any = rollup_find_word(old, &count) != 0;
+        rollup_coverage_add(
+            &s->coverage,
+            (struct rollup_gap){.cause = GAP_NOT_KEPT,
+                                .subject = GAP_OF_COLUMN,
+                                .id = m->column_id,
+                                .functions = had_any ? 1U << m->function : GAP_ALL_FUNCTIONS,
+                                .times = {INT64_MIN, s->frozen - 1}});
+    }
+}
+
+void history_open_gaps(const struct catalog *before, const struct version *next,
+                       struct rollup_state *(*edit)(void *self, uint64_t id), void *self)
+{
+    struct table_range changed = catalog_changed_tables(next->catalog, before);
+    for (size_t i = changed.first; records_gaps(next->catalog) && i < changed.end; i++) {
+        const struct table *view = catalog_table(next->catalog, i);
+        if (rollups_find(next->rollups, view->id) == NULL) {
+            continue;
+        }
+        const struct rollup_definition *d = &view->declared.rollup;
+        const struct table *old = catalog_table_of_id(before, view->id);
+        if (old != NULL && old->declared.rollup.history.word_id_next < d->history.word_id_next) {
+            add_gained(edit(self, view->id), catalog_table_of_id(before, d->source_id),
+                       &old->declared.rollup, d);
+        }
+        const struct table *source = catalog_table_of_id(next->catalog, d->source_id);
+        bool is_new_view = old == NULL && !table_is_history(view) && d->parent_id == 0;
+        int64_t end = is_new_view && source != NULL ? history_boundary(next, source) : INT64_MIN;
+        if (end > INT64_MIN) {
+            rollup_coverage_add(
+                &edit(self, view->id)->coverage,
+                (struct rollup_gap){.cause = GAP_LATER_VIEW, .times = {INT64_MIN, end - 1}});
+        }
+    }
+}
+
+static struct rollup_state *edit_state(void *version, uint64_t id)
+{
+    return rollups_edit(&((struct version *)version)->rollups, id);
+}
 
 static bool gains_old_column(const struct catalog *before, const struct rollup_definition *old,
                              const struct rollup_definition *d)
@@ -55,9 +113,36 @@ void history_follow_catalog(const struct tsdb *db, struct version *next, uint64_
                          rollup_mark_of_all(db, index, INT64_MIN, INT64_MAX));
         }
     }
+    history_open_gaps(before, next, edit_state, next);
 }
 
 /* --- deletes --- */
+
+void history_freeze_stored(const struct tsdb *db, struct rollups **all, const struct table *view,
+                           int64_t last)
+{
+    struct rollup_state *s = rollups_edit(all, view->id);
+    int64_t dirty = rollup_first_dirty(s);
+    rollups_freeze_stored(all, view->id, last);
+    if (dirty < s->frozen && table_is_history(view) &&
+        records_gaps(db->versions.current->catalog)) {
+        rollup_coverage_add(&s->coverage, (struct rollup_gap){.cause = GAP_LATE_ROWS,
+                                                              .times = {dirty, s->frozen - 1}});
+    }
+}
+
+static void add_deleted_gaps(struct tsdb *db, const struct effect *x, uint64_t level_id,
+                             bool removes)
+{
+    struct version next = versions_copy(&db->versions);
+    struct time_range passed[2];
+    size_t count = history_passed_times(&next, x->table, x->times, removes, passed);
+    for (size_t i = 0; i < count; i++) {
+        rollup_coverage_add(&rollups_edit(&next.rollups, level_id)->coverage,
+                            (struct rollup_gap){.cause = GAP_DELETED, .times = passed[i]});
+    }
+    versions_put(&db->versions, next);
+}
 
 /* 'series' comes from effect_list_series(). NULL: all. */
 static void remove_frozen(struct tsdb *db, const struct table *level, const struct id_list *series,
@@ -83,6 +168,10 @@ static void remove_frozen(struct tsdb *db, const struct table *level, const stru
     }
     struct version next = versions_copy(&db->versions);
     store_change_end(&c, &next);
+    if (series == NULL) {
+        rollup_coverage_close(&rollups_edit(&next.rollups, level->id)->coverage,
+                              (struct rollup_gap){.times = starts});
+    }
     versions_put(&db->versions, next);
 }
 
@@ -108,13 +197,16 @@ static void follow_delete(const struct effect_context *c, const struct effect *x
     const struct version *v = db->versions.current;
     if (fate == FATE_FREEZE) {
         struct version next = versions_copy(&db->versions);
-        rollups_freeze_stored(&next.rollups, levels[0]->id, x->times.last);
+        history_freeze_stored(db, &next.rollups, levels[0], x->times.last);
         versions_put(&db->versions, next);
     } else if (removes ? history_is_cut(v, x->table, x->times)
                        : x->times.first < rollups_find(v->rollups, levels[0]->id)->frozen) {
         write_losses_add(c->losses,
                          &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
                                                     .count = 1, .table_id = levels[0]->id}});
+        if (records_gaps(v->catalog)) {
+            add_deleted_gaps(db, x, levels[0]->id, removes);
+        }
     }
     id_list_deinit(&series);
 }

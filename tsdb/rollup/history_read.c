@@ -41,7 +41,7 @@ const struct history_span *history_span_at(const struct history_spans *h, int64_
 
 /* --- messages --- */
 
-static void print_timestamp(int64_t time, uint32_t precision, struct buf *out)
+void history_print_time(int64_t time, uint32_t precision, struct buf *out)
 {
     char text[UTC_TEXT_SIZE];
     int64_t second = SECOND_NS / time_unit_of_precision(precision);
@@ -64,7 +64,7 @@ void history_spans_print(const struct history_spans *h, int64_t from, int64_t un
                                                      : d->width / (MILLISECOND_NS / unit_ns);
         char width[DURATION_TEXT_SIZE];
         buf_printf(out, "%s%s before ", separator, duration_print((uint64_t)width_ms, width));
-        print_timestamp(h->items[i].end, d->precision, out);
+        history_print_time(h->items[i].end, d->precision, out);
         separator = ", and ";
     }
 }
@@ -74,7 +74,7 @@ void history_print_warning(const struct history_spans *h, const struct table *t,
 {
     CHECK(h->count > 0);
     buf_printf(out, "the result leaves out the expired rows of \"%.63s\" before ", t->name);
-    print_timestamp(h->boundary, t->precision, out);
+    history_print_time(h->boundary, t->precision, out);
     buf_printf(out, ". Their history is not read, because %s", reason);
 }
 

@@ -10,6 +10,8 @@
 #include "proto/wire_message.h"
 #include "tsdb/apply/observers.h"
 #include "tsdb/apply/row_insert.h"
+#include "tsdb/catalog/time_unit.h"
+#include "tsdb/rollup/history_hooks.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_refresh.h"
@@ -192,6 +194,23 @@ static enum err_code read_request(const struct catalog *catalog, struct bytes bo
     return rollup_check_references(catalog, r->view, e);
 }
 
+static enum err_code check_gaps(const struct catalog *catalog, const struct request *r,
+                                struct err *e)
+{
+    bool covers = r->change.action == ROLLUP_COVER;
+    bool takes_gaps =
+        (covers || r->change.action == ROLLUP_LOAD) && !table_has_counted_time(r->source);
+    struct cursor in = cursor_of(r->body);
+    for (struct bytes record; rollup_change_next_gap(&in, &record); covers = true) {
+        if (!takes_gaps || !rollup_gap_record_is_valid(record)) {
+            return err_set(e, ERR_INVALID, "a record of a gap in the buckets is malformed");
+        }
+    }
+    return covers && catalog_cluster_version(catalog) < CLUSTER_VERSION_6
+               ? cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_6, "history with gaps")
+               : ERR_OK;
+}
+
 enum err_code rollup_check_change(const struct catalog *catalog, struct bytes body,
                                   uint64_t *series_count, uint64_t *series_size, struct err *e)
 {
@@ -218,7 +237,7 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
         }
     }
     rollup_record_deinit(&record);
-    return code;
+    return code == ERR_OK ? check_gaps(catalog, &r, e) : code;
 }
 
 enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body, struct err *e)
@@ -234,6 +253,24 @@ enum err_code rollup_check_freeze(const struct rollups *all, struct bytes body, 
                : err_set(e, ERR_STATE, "a materialized view has not stored all buckets to freeze");
 }
 
+/* Closes the gaps of buckets that are computed again. A stacked view may have frozen their old
+ * content, and a view that is younger than the history still lacks its rows. */
+static void close_recomputed(struct rollups **all, const struct table *view,
+                             struct time_range times)
+{
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0;
+         (s = rollups_next_of(*all, view->declared.rollup.source_id, &at)) != NULL;) {
+        if (s->frozen > times.first && rollups_is_stacked_on(*all, s, view->id)) {
+            times.first = s->frozen;
+        }
+    }
+    rollup_coverage_close(
+        &rollups_edit(all, view->id)->coverage,
+        (struct rollup_gap){.cause = table_is_history(view) ? GAP_ANY_CAUSE : GAP_RESTORED,
+                            .times = times});
+}
+
 static void thaw(const struct request *r, struct store_change *c, struct rollups **all)
 {
     struct rollup_state *s = rollups_edit(all, r->view->id);
@@ -246,6 +283,7 @@ static void thaw(const struct request *r, struct store_change *c, struct rollups
         rollups_mark_stacked(all, r->view->id, mark);
         mark.kind = MARK_THAW;
         rollup_marks_add(&s->marks, &mark);
+        close_recomputed(all, r->view, (struct time_range){first, end - 1});
     }
 }
 
@@ -258,6 +296,7 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
     struct time_range range = {r->change.first,
                                r->change.last < frozen ? r->change.last : frozen - 1};
     bool has_keys = false;
+    struct rollup_coverage *coverage = &rollups_edit(all, r->view->id)->coverage;
     struct cursor in = cursor_of(r->body);
     for (struct bytes key; rollup_change_next_key(&in, &key); has_keys = true) {
         const struct series *s = series_set_find(r->source->series, series_key_hash(key), key);
@@ -267,9 +306,12 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
         if (twin != NULL) {
             store_change_remove(c, twin, range);
         }
+        rollup_coverage_close(
+            coverage, (struct rollup_gap){.series_hash = series_key_hash(key), .times = range});
     }
     if (!has_keys) {
         store_change_remove_all(c, range);
+        rollup_coverage_close(coverage, (struct rollup_gap){.times = range});
     }
     rollups_mark_stacked(all, r->view->id,
                          rollup_mark_of_all(c->db, c->index, range.first, range.last));
@@ -302,7 +344,7 @@ static void discard_dirty(const struct request *r, struct store_change *c,
 static void keep(const struct request *r, const struct store_change *c, struct rollups **all)
 {
     int64_t dirty = rollup_first_dirty(rollups_find(*all, r->view->id));
-    rollups_freeze_stored(all, r->view->id, r->change.last);
+    history_freeze_stored(c->db, all, r->view, r->change.last);
     if (dirty <= r->change.last) {
         rollups_mark_stacked(all, r->view->id,
                              rollup_mark_of_all(c->db, c->index, dirty, r->change.last));
@@ -355,6 +397,11 @@ static void load(const struct request *r, struct store_change *c, struct rollups
         int64_t end = rollup_round_up(&s->scale, record.frozen > due ? record.frozen : due);
         remove_computed(c, s, record.frozen);
         rollup_freeze(s, end);
+        if (record.frozen > INT64_MIN) {
+            rollup_coverage_close(&s->coverage,
+                                  (struct rollup_gap){.cause = GAP_LATER_VIEW,
+                                                      .times = {INT64_MIN, record.frozen - 1}});
+        }
         if (record.start < end) {
             struct time_range range = {INT64_MIN, end - 1};
             store_change_put_run(c, make_series(r, c, &record), record.run,
@@ -382,6 +429,7 @@ static void unfreeze(const struct request *r, const struct store_change *c, stru
     }
     const struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, r->change.last);
     s->frozen = first;
+    close_recomputed(all, r->view, (struct time_range){first, r->change.last});
     rollups_mark(all, r->view->id, mark);
     rollups_mark_stacked(all, r->view->id, mark);
 }
@@ -425,9 +473,10 @@ struct effect rollup_apply_change(const struct effect_context *context, struct b
         rollups_freeze_stored(&v.rollups, r.view->id, r.change.last);
     } else if (r.change.action == ROLLUP_KEEP) {
         keep(&r, &c, &v.rollups);
-    } else {
+    } else if (r.change.action != ROLLUP_COVER) {
         store_change_end(&c, &v);
     }
+    rollup_coverage_apply(&rollups_edit(&v.rollups, r.view->id)->coverage, r.source, body);
     versions_put(&db->versions, v);
     const struct effect x = {.kind = EFFECT_BUCKETS,
                              .table = r.view,

@@ -27,6 +27,8 @@ struct rollup_export {
     uint64_t omitted_count;
     struct err omission; /* why the first bucket was left out */
     struct buf record;
+    struct rollup_coverage coverage;
+    size_t given_gaps;
 };
 
 /* Hashes the bucket layout of a view. It omits ids, which differ between clusters, and names, which
@@ -131,6 +133,11 @@ struct rollup_export *rollup_export_open(const struct tsdb_view *v, const struct
     x->compute = rollup_compute_open(v, view, view->id, engine);
     x->cursor = series_cursor_open(v, x->source, series_all());
     x->reached = INT64_MAX;
+    for (size_t i = 0; s != NULL && i < s->coverage.count; i++) {
+        struct rollup_gap gap = s->coverage.gaps[i];
+        gap.series_hash = 0; /* the importing table may encode its keys differently */
+        rollup_coverage_add(&x->coverage, gap);
+    }
     return x;
 }
 
@@ -140,6 +147,7 @@ void rollup_export_close(struct rollup_export *x)
         rollup_compute_close(x->compute);
         (void)!series_cursor_close(x->cursor, ERR_OK, NULL);
         buf_deinit(&x->record);
+        rollup_coverage_deinit(&x->coverage);
         mem_free(x);
     }
 }
@@ -196,7 +204,10 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
         *done = false;
         return ERR_OK;
     }
-    if (is_given && !*done) {
+    if (*done && x->given_gaps < x->coverage.count) {
+        rollup_gap_put_record(&x->record, &x->coverage.gaps[x->given_gaps++], x->source, false);
+        *done = false;
+    } else if (is_given && !*done) {
         if (series_ends) {
             x->series = series_cursor_next(x->cursor);
         }

@@ -7,7 +7,8 @@
  *
  * A record has some buckets of one series, with the tags in the order of the table. All buckets are
  * exported, because rows may expire before the import. The load keeps those that were frozen or
- * have lost their rows by then. One thread at a time. */
+ * have lost their rows by then. The records of the gaps (rollup_coverage.h) come last.
+ * One thread at a time. */
 #ifndef TIDEMARK_TSDB_ROLLUP_ROLLUP_EXPORT_H
 #define TIDEMARK_TSDB_ROLLUP_ROLLUP_EXPORT_H
 

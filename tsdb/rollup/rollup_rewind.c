@@ -130,6 +130,9 @@ static void rewind_view(struct store_change *c, struct version *next, struct byt
     if (watermark == s->watermark) {
         return;
     }
+    if (frozen < s->frozen) {
+        rollup_coverage_close(&s->coverage, (struct rollup_gap){.times = {frozen, INT64_MAX}});
+    }
     s->frozen = frozen;
     s->watermark = watermark;
     cut_marks(s, now_ms);

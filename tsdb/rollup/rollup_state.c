@@ -24,6 +24,7 @@ static void unref_state(struct rollup_state *s)
 {
     if (--s->references == 0) {
         rollup_marks_deinit(&s->marks);
+        rollup_coverage_deinit(&s->coverage);
         mem_free(s);
     }
 }
@@ -144,6 +145,7 @@ static struct rollup_state *copy_state(const struct rollup_state *s)
                                   .frozen = s->frozen,
                                   .refresh_index = s->refresh_index,
                                   .awaited_index = s->awaited_index,
+                                  .coverage = rollup_coverage_copy(&s->coverage),
                                   .marks = rollup_marks_copy(&s->marks)};
     return copy;
 }
@@ -337,6 +339,7 @@ void rollups_encode(const struct rollups *r, struct buf *out)
     }
     buf_put_varint(out, r->time_ms);
     buf_put_varint(out, r->count);
+    bool has_gaps = false;
     for (size_t i = 0; i < r->count; i++) {
         const struct rollup_state *s = r->items[i];
         buf_put_varint(out, s->id);
@@ -345,6 +348,10 @@ void rollups_encode(const struct rollups *r, struct buf *out)
         buf_put_varint(out, s->refresh_index);
         buf_put_varint(out, s->awaited_index);
         rollup_marks_encode(&s->marks, out);
+        has_gaps |= s->coverage.count > 0;
+    }
+    for (size_t i = 0; has_gaps && i < r->count; i++) {
+        rollup_coverage_encode(&r->items[i]->coverage, out);
     }
 }
 
@@ -363,6 +370,10 @@ struct rollups *rollups_decode(struct cursor *in, const struct catalog *c)
         s->awaited_index = cursor_varint(in);
         rollup_marks_decode(in, &s->marks);
         in->bad = in->bad || id != s->id || s->frozen > s->watermark;
+    }
+    bool has_gaps = in->size > 0;
+    for (size_t i = 0; has_gaps && i < rollups_count(r) && !in->bad; i++) {
+        rollup_coverage_decode(in, &r->items[i]->coverage);
     }
     return r;
 }

@@ -9,6 +9,7 @@
  *
  *   encoded:  time_ms | count | (id | watermark i64 | frozen i64 | refresh index | hurry index
  *                                | marks (rollup_marks.h)) ...              by ascending id
+ *             | list of gaps (rollup_coverage.h) ...       for each view, if any has a gap
  *
  * Numbers without a size are varints. A set is part of a struct version, and is immutable there.
  * The apply lane counts its references, and any thread may read it. */
@@ -17,6 +18,7 @@
 
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/query/query.h"
+#include "tsdb/rollup/rollup_coverage.h"
 #include "tsdb/rollup/rollup_marks.h"
 
 struct rollup_state {
@@ -30,6 +32,7 @@ struct rollup_state {
     uint64_t refresh_index; /* log index of the last change to the stored buckets */
     uint64_t awaited_index; /* a user waits for the dirty marks up to this index to be cleared */
     struct rollup_marks marks;
+    struct rollup_coverage coverage;
 };
 
 struct rollup_link {

@@ -70,7 +70,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct cursor in = cursor_of(bytes_of(data, size));
     struct rollups *state = rollups_decode(&in, c);
     CHECK(in.bad || state->items[0]->frozen <= state->items[0]->watermark);
+    if (!in.bad) {
+        rollup_coverage_close(&state->items[0]->coverage, (struct rollup_gap){.times = {0, 9}});
+    }
     rollups_unref(state);
+    struct rollup_coverage coverage = {0};
+    rollup_coverage_apply(&coverage, catalog_table_of_id(c, SOURCE_ID), bytes_of(data, size));
+    CHECK(coverage.count <= ROLLUP_GAPS_MAX);
+    rollup_coverage_deinit(&coverage);
     read_refresh(&catalog_table_of_id(c, VIEW_ID)->declared.rollup, bytes_of(data, size));
     uint64_t series_count = 0;
     uint64_t series_size = 0;

@@ -10,6 +10,7 @@
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/ended/ended_scan.h"
+#include "tsdb/rollup/history_hooks.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_twins.h"
@@ -45,7 +46,7 @@ struct overlay {
     size_t delete_capacity;
     uint64_t *changed_tables; /* ids of the changed tables that have materialized views */
     size_t changed_capacity;
-    struct rollups *rollups; /* owned; NULL: no step has frozen buckets */
+    struct rollups *rollups; /* owned; NULL: no step has frozen buckets or opened a gap */
     struct memory *rows;
     /* Private stand-ins for the shared series structs, because the memory table modifies the series
      * that it is given. */
@@ -450,6 +451,17 @@ static enum err_code add_change(struct overlay *o, const struct step *step, stru
 
 static enum err_code wake_named(struct overlay *o, const struct step *step, struct err *e);
 
+static struct rollup_state *edit_rollup(void *overlay, uint64_t id)
+{
+    struct overlay *o = overlay;
+    if (o->rollups == NULL) {
+        o->rollups = rollups_copy(o->version.rollups);
+    }
+    o->version.rollups = o->rollups;
+    o->is_movable = false;
+    return rollups_edit(&o->rollups, id);
+}
+
 static void hide_history(struct overlay *o, const struct table *level,
                          const struct rollup_change *change, struct bytes body)
 {
@@ -506,14 +518,13 @@ static enum err_code add_bucket_change(struct overlay *o, const struct step *ste
     note_change(o, source);
     /* At commit time, more buckets may be up to date than in this snapshot. */
     int64_t dirty = change.action == ROLLUP_KEEP ? rollup_first_dirty(s) : INT64_MAX;
+    if (change.action == ROLLUP_COVER) {
+        rollup_coverage_apply(&edit_rollup(o, change.view_id)->coverage, source, d.body);
+    }
     if ((change.action == ROLLUP_FREEZE || change.action == ROLLUP_KEEP) && dirty > INT64_MIN) {
-        if (o->rollups == NULL) {
-            o->rollups = rollups_copy(o->version.rollups);
-        }
+        (void)edit_rollup(o, change.view_id);
         rollups_freeze_stored(&o->rollups, change.view_id,
                               change.last < dirty ? change.last : dirty - 1);
-        o->version.rollups = o->rollups;
-        o->is_movable = false;
     }
     return ERR_OK;
 }
@@ -535,6 +546,7 @@ static enum err_code next_step(struct overlay *o, struct cursor *steps, struct s
         o->version.catalog = catalog_with_floors_in(
             walk.catalog, catalog_changed_tables(walk.catalog, before), higher_floor, before);
         note_new_measures(o, before);
+        history_open_gaps(before, &o->version, edit_rollup, o);
         catalog_unref(before);
     }
     step_walk_end(&walk);

@@ -63,6 +63,16 @@ static void warn_of_omission(const struct slider *s, const char *text)
     promql_keep_first(s->task, &s->task->evaluator->omission, text);
 }
 
+static void warn_of_gap(const struct slider *s, const struct promql_gap *gap)
+{
+    if (gap->is_loss) {
+        warn_of_omission(s, gap->warning);
+        return;
+    }
+    promql_note(s->task, PROMQL_WARNING, s->node, "%s", gap->warning);
+    promql_keep_first(s->task, &s->task->evaluator->inexactness, gap->warning);
+}
+
 static void warn_of_cut(const struct slider *s)
 {
     static const char text[] =
@@ -83,6 +93,9 @@ static void warn_of_resolution(const struct slider *s, const char *name)
             const char *own = promql_describe_view(a, source->view);
             text = text != NULL ? sql_printf(a, "%s; later %s", text, own) : own;
             is_estimated |= source->is_estimated && !s->has_seen_only_ends;
+        }
+        if (source->gap != NULL) {
+            warn_of_gap(s, source->gap);
         }
         if (source->is_incomplete) {
             warn_of_omission(s, PROMQL_LACKS_LAST);

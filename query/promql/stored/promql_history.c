@@ -3,6 +3,8 @@
  * and decides between a bucket and the rows of its time. */
 #include "promql/stored/promql_history.h"
 
+#include "tsdb/catalog/series.h"
+
 /* The reading of one stored series. */
 struct pass {
     struct promql_history *history;
@@ -184,6 +186,13 @@ static void read_view(struct pass *p, const struct promql_view *view, const stru
     starts.from_ms = from_ms > starts.from_ms ? from_ms : starts.from_ms;
     starts.to_ms = view->until_ms <= starts.to_ms ? view->until_ms - 1 : starts.to_ms;
     struct promql_source *source = source_of(h, view);
+    for (uint32_t i = 0; i < view->gaps.count; i++) {
+        const struct promql_gap *gap = view->gaps.items[i];
+        if ((gap->series_hash == 0 || gap->series_hash == series->hash) &&
+            (source->gap == NULL || (gap->is_loss && !source->gap->is_loss))) {
+            source->gap = gap;
+        }
+    }
     promql_buckets_begin(source->reader, series, starts);
     struct promql_frozen bucket;
     while (!(h->only_presence && h->spans.count > 0) &&

@@ -13,12 +13,20 @@
 
 /* --- promql_views.c: the views that stand for expired samples --- */
 
+/* A gap in a view's coverage (tsdb/rollup/rollup_coverage.h). */
+struct promql_gap {
+    const char *warning;
+    uint64_t series_hash; /* 0: all series */
+    bool is_loss;
+};
+
 struct promql_view {
     struct sample_view offer;
     const struct table *table; /* the table that the view aggregates */
     int64_t width_ms;
     int64_t until_ms;                /* the view serves the times before this one */
     const struct promql_view *finer; /* serves the times from 'until_ms' on; may be NULL */
+    struct sql_list gaps;            /* struct promql_gap: those within the period */
 };
 
 /* The views chosen for a period. Immutable, so that threads can share it. */
@@ -137,8 +145,9 @@ struct promql_source {
     const struct promql_view *view;
     struct promql_bucket_reader *reader;
     bool is_used;
-    bool is_incomplete; /* a bucket has samples, but not its last one */
-    bool is_estimated;  /* a span's summary had to be guessed */
+    bool is_incomplete;           /* a bucket has samples, but not its last one */
+    bool is_estimated;            /* a span's summary had to be guessed */
+    const struct promql_gap *gap; /* one that a series has met, preferably a loss; may be NULL */
 };
 
 struct promql_history {

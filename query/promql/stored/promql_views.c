@@ -10,6 +10,7 @@
 #include "sql/executor/scan/scan_history.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/query/table_statistics.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/view.h"
 
@@ -290,6 +291,26 @@ static struct promql_view *describe_levels(struct sql_arena *a, const struct tab
     return coarsest;
 }
 
+/* A missing count of resets is no gap here, because a read estimates it and says so. */
+static void find_gaps(struct sql_arena *a, struct promql_view *h, struct promql_period period)
+{
+    const struct time_range times = {rollup_time_at(h->table, period.from_ms),
+                                     rollup_time_at(h->table, period.to_ms)};
+    struct history_gaps all = history_gaps_of(a->context->view, h->offer.view, times);
+    for (const struct rollup_gap *gap; (gap = history_gaps_next(&all)) != NULL;) {
+        if (gap->subject == GAP_OF_COLUMN &&
+            (gap->id != h->offer.column_id || gap->functions == 1U << MEASURE_DROPS)) {
+            continue;
+        }
+        struct promql_gap *found = sql_take(a, sizeof *found);
+        struct buf text = {0};
+        history_gap_print_warning(&all, gap, &text);
+        *found =
+            (struct promql_gap){sql_keep_buf(a, &text), gap->series_hash, rollup_gap_is_loss(gap)};
+        sql_list_add(a, &h->gaps, found);
+    }
+}
+
 static void find_views(struct sql_arena *a, enum promql_table table, const struct table *t,
                        struct promql_period period, struct promql_views *out)
 {
@@ -307,6 +328,9 @@ static void find_views(struct sql_arena *a, enum promql_table table, const struc
         if (h != NULL && !table_is_history(h->offer.view)) {
             sql_list_add(a, h->offer.obstacle == NULL ? &readable : &others, h);
         }
+    }
+    for (uint32_t i = 0; i < readable.count; i++) {
+        find_gaps(a, readable.items[i], period);
     }
     struct promql_view *complete = NULL;
     while (complete == NULL && readable.count > 0) {

@@ -24,11 +24,18 @@ static struct remarks *remarks_of(const struct sql_context *c)
     return sql_find_deferred(c, release, NULL, NULL);
 }
 
-void sql_refuse_if_short(struct sql_context *c, const char *warning)
+static bool has_setting(const struct sql_context *c, const char *name, const char *wanted)
 {
     const struct sql_settings *s = c->settings;
-    const char *value = s->setting != NULL ? s->setting(s->session, "on_short_history") : NULL;
-    if (value != NULL && strcmp(value, "error") == 0 && !sql_failed(c)) {
+    const char *value = s->setting != NULL ? s->setting(s->session, name) : NULL;
+    return value != NULL && strcmp(value, wanted) == 0;
+}
+
+/* pg_dump reads the rows and the history of a table separately, so its dump lacks nothing. */
+void sql_refuse_if_short(struct sql_context *c, const char *warning)
+{
+    if (has_setting(c, "on_short_history", "error") &&
+        !has_setting(c, "application_name", "pg_dump") && !sql_failed(c)) {
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", warning);
         sql_hint(c, "Limit the query to recent times, or accept its result with SET "
                     "on_short_history = 'warn'.");

@@ -10,7 +10,7 @@
 
 enum sql_remark_kind {
     SQL_REMARK_INCOMPLETE, /* a warning: the result lacks something */
-    SQL_REMARK_INEXACT,    /* a warning: some rows count at another time than their own */
+    SQL_REMARK_INEXACT,    /* a warning: some rows count at another time, or as they once were */
     SQL_REMARK_RESOLUTION, /* some times come from buckets */
     SQL_REMARK_ADVICE,     /* another query would show more */
 };

@@ -135,7 +135,7 @@ static bool export_buckets(struct sql_call *call)
         bool was_paused = sql_guard_pause();
         const struct bucket_export *x = call->site->cache;
         enum err_code code = rollup_export_next(x->records, &record, &done, &e);
-        if (code == ERR_OK && x->converter != NULL) {
+        if (code == ERR_OK && x->converter != NULL && !rollup_record_is_gap(record)) {
             code = bucket_convert_record(x->converter, &record, &e);
         }
         sql_guard_resume(was_paused);

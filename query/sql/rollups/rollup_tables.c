@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The virtual tables that list materialized views. */
 #include "sql/catalog/sql_bucket_tables.h"
+#include "sql/core/sql_strings.h"
 #include "sql/describe/history_omissions.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/rollups/rollups.h"
 #include "sql/types/sql_time.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_status.h"
 #include "tsdb/view.h"
 
@@ -93,6 +95,26 @@ static void set_status(struct sql_row *r, const struct table *view, const struct
     }
 }
 
+/* Levels often have the same gap, and so do several series. Each is shown once. */
+static const char *describe_gaps(struct sql_row *r, const struct table *view)
+{
+    struct history_gaps all =
+        history_gaps_of(r->context->view, view, (struct time_range){view->time_floor, INT64_MAX});
+    struct rollup_coverage shown = {0};
+    for (const struct rollup_gap *next; (next = history_gaps_next(&all)) != NULL;) {
+        struct rollup_gap gap = *next;
+        gap.series_hash = gap.series_hash != 0 ? 1 : 0;
+        rollup_coverage_add(&shown, gap);
+    }
+    struct buf text = {0};
+    for (size_t i = 0; i < shown.count; i++) {
+        buf_printf(&text, "%s", i > 0 ? "; " : "");
+        history_gap_print(&shown.gaps[i], all.table, &text);
+    }
+    rollup_coverage_deinit(&shown);
+    return text.size > 0 ? sql_keep_buf(r->arena, &text) : NULL;
+}
+
 static void fill_statistics(struct sql_row *r)
 {
     const struct sql_context *c = r->context;
@@ -120,6 +142,7 @@ static void fill_statistics(struct sql_row *r)
                               r->arena, (struct sql_interval){o->months, o->days, o->micros, 0}));
         }
         sql_row_text(r, "omits", history_omissions_text(r->arena, sql_history_table(c, view)));
+        sql_row_text(r, "gaps", describe_gaps(r, view));
         set_status(r, view, &status);
         sql_row_add(r);
     }
@@ -135,7 +158,7 @@ static const struct sql_virtual_table tables[] = {
      "retention:interval size_bytes:int8 stored_buckets:int8 dirty_buckets:int8 lag:interval "
      "expiry_delay:interval frozen_until:timestamptz stored_until:timestamptz "
      "fill_series_done:int8 fill_series_total:int8 retention_start:timestamptz "
-     "start_offset:interval omits:text",
+     "start_offset:interval omits:text gaps:text",
      fill_statistics},
 };
 const struct sql_virtual_set sql_rollup_tables = {tables, SQL_COUNT(tables), true};

@@ -19,15 +19,20 @@ static const char keys_name[] = "ordinary_keys";
 /* A default is stored only if every node knows its setting. */
 static bool check_version(struct sql_execution *x, const char *name)
 {
-    if (strcasecmp(name, "max_statement_memory") != 0) {
+    unsigned version = 0;
+    if (strcasecmp(name, "max_statement_memory") == 0) {
+        version = CLUSTER_VERSION_5;
+    } else if (strcasecmp(name, "on_short_history") == 0) {
+        version = CLUSTER_VERSION_6;
+    } else {
         return true;
     }
     const struct catalog *catalog = sql_execution_newest_catalog(x, false);
-    if (catalog == NULL || catalog_cluster_version(catalog) >= CLUSTER_VERSION_5) {
+    if (catalog == NULL || catalog_cluster_version(catalog) >= version) {
         return catalog != NULL;
     }
     sql_fail(x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-             "a default for max_statement_memory needs cluster version 5");
+             "a default for %s needs cluster version %u", name, version);
     sql_hint(x->context, "Run 'tidemark upgrade finalize', or use SET.");
     return false;
 }

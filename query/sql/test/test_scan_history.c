@@ -183,10 +183,41 @@ TEST(scan_history, the_right_to_read_a_table_includes_its_history)
     session_fixture_close(&f);
 }
 
+TEST(scan_history, the_right_to_update_suffices_to_record_a_gap)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    EXPECT_OK(raise_cluster_version(&f.node.store, 6));
+    become_reader(&f);
+    struct session_client root;
+    session_connect_as(&root, &f.node, "root");
+    PREPARE(&root, "GRANT UPDATE ON r TO ann");
+    session_disconnect(&root);
+    PREPARE(c, "UPDATE r SET v = 0 WHERE k = 'old'");
+    EXPECT_RUN(c, "SELECT max(v)" ALL_TIME, WARNING NOTICE "180");
+    EXPECT_RUN(c, "SELECT max(v)" ALL_TIME " AND k = 'a'", NOTICE "1");
+    session_fixture_close(&f);
+}
+
+TEST(scan_history, an_except_from_cluster_version_5_leaves_a_gap)
+{
+    struct session_fixture f;
+    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 12h FOR 60d, 1d FOREVER EXCEPT (v)");
+    EXPECT_OK(raise_cluster_version(&f.node.store, 6));
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 1h FOR 40d, 12h FOR 60d, 1d FOREVER");
+    EXPECT_RUN(c, "SELECT count(v)" ALL_TIME " AND ts < '2023-09-01Z'", WARNING NOTICE "0");
+    EXPECT_RUN(c, "SELECT count(*)" ALL_TIME, NOTICE "737");
+    session_fixture_close(&f);
+}
+
 TEST(scan_history, the_default_of_a_user_refuses_only_short_answers)
 {
     struct session_fixture f;
     struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    EXPECT_RUN(c, "ALTER DATABASE d SET on_short_history = 'error'", "ERROR 55000");
+    EXPECT_CONTAINS(c->message, "needs cluster version 6");
+    EXPECT_OK(raise_cluster_version(&f.node.store, 6));
     become_reader(&f);
     PREPARE(c, "ALTER USER ann SET on_short_history = 'error'");
     session_disconnect(c);

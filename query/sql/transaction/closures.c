@@ -13,6 +13,7 @@
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/rollup/rollup_state.h"
 #include "tsdb/transaction/conflicts.h"
 
 enum { POLL_MS = 20 };
@@ -136,6 +137,24 @@ static bool check_unchanged(struct sql_transaction *t, struct sql_context *c,
            (code == ERR_STATE ? sql_transaction_fail_conflict(t, c, &e) : sql_fail_with(c, &e));
 }
 
+/* Fails if the level has a gap that a copy from the snapshot would lack. */
+static bool check_gaps(struct sql_transaction *t, struct sql_context *c,
+                       const struct tsdb_view *now, const struct table *level)
+{
+    const struct rollup_state *old =
+        rollups_find(t->reads.snapshot->view->version->rollups, level->id);
+    const struct rollup_state *s = rollups_find(now->version->rollups, level->id);
+    for (size_t i = 0; old != NULL && s != NULL && i < s->coverage.count; i++) {
+        if (!rollup_coverage_has(&old->coverage, &s->coverage.gaps[i])) {
+            struct err e;
+            (void)err_set(&e, ERR_STATE, "a concurrent transaction has left a gap in \"%s\"",
+                          level->name);
+            return sql_transaction_fail_conflict(t, c, &e);
+        }
+    }
+    return true;
+}
+
 static bool see_all_rows(struct sql_transaction *t, struct sql_context *c, uint64_t table_id)
 {
     struct tsdb_view *now = sql_transaction_pin_newer(t, c, SQL_ALL_COMMITS);
@@ -147,7 +166,7 @@ static bool see_all_rows(struct sql_transaction *t, struct sql_context *c, uint6
     const struct table *levels[ROLLUP_LEVELS_MAX];
     size_t count = table != NULL ? history_levels_of(sql_view_catalog(now), table, levels) : 0;
     for (size_t i = 0; i < count && ok; i++) {
-        ok = check_unchanged(t, c, now, levels[i]);
+        ok = check_unchanged(t, c, now, levels[i]) && check_gaps(t, c, now, levels[i]);
     }
     t->backend->unpin(t->backend->self, now);
     return ok;

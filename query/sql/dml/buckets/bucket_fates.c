@@ -50,13 +50,7 @@ static void put_keys(void *deleted, const struct series *const *series, size_t c
 /* Returns whether nothing remains of the history that the DELETE selects. */
 static bool delete_history(struct sql_execution *x, const struct sql_frozen_selection *r)
 {
-    const struct table *levels[ROLLUP_LEVELS_MAX];
-    size_t count = history_levels_of(sql_view_catalog(x->view), r->table, levels);
-    int64_t end = INT64_MIN;
-    for (size_t i = 0; i < count; i++) {
-        int64_t frozen = rollup_frozen_in(x->view, levels[i]);
-        end = frozen > end ? frozen : end;
-    }
+    int64_t end = history_boundary(x->view->version, r->table);
     if (end == INT64_MIN || !sql_frozen_holds_at(x, r, r->starts, end - 1)) {
         return true;
     }
@@ -88,16 +82,25 @@ void sql_settle_deleted_buckets(struct sql_execution *x, const struct sql_frozen
         sql_report_cut_buckets(x, r, is_purge);
     }
     const struct table *view = NULL;
+    bool has_warned = false;
     for (size_t place = 0;
          !sql_failed(x->context) &&
          (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
         enum bucket_fate fate = delete_rule_fate(shape, bucket_holder_of(view));
         bool may_remain = fate == FATE_FOLLOW || (fate == FATE_REMOVE && !is_removed);
-        if (may_remain && sql_frozen_reaches(x, r, view)) {
+        if (!may_remain || (has_warned && !table_is_history(view)) ||
+            !sql_frozen_reaches(x, r, view)) {
+            continue;
+        }
+        if (!has_warned) {
             uint64_t shown_id = sql_class_may_see(x->context, view) ? view->id : 0;
             write_losses_add(&x->transaction->losses,
                              &(struct write_losses){.of[WRITE_LOSS_FROZEN_DELETES] = {
                                                         .count = 1, .table_id = shown_id}});
+            has_warned = true;
+        }
+        if (table_is_history(view)) {
+            sql_record_deleted_gaps(x, r);
             return;
         }
     }
@@ -148,6 +151,7 @@ void sql_report_updated_buckets(struct sql_execution *x, const struct sql_frozen
                                 const struct sql_targets *assigned)
 {
     const struct table *view = NULL;
+    bool has_warned = false;
     for (size_t place = 0;
          !sql_failed(x->context) &&
          (view = sql_next_view_of(sql_view_catalog(x->view), r->table, &place)) != NULL;) {
@@ -155,8 +159,16 @@ void sql_report_updated_buckets(struct sql_execution *x, const struct sql_frozen
         for (size_t i = 0; i < assigned->count && !is_stored; i++) {
             is_stored = may_store(view, r->table, assigned->indexes[i]);
         }
-        if (is_stored && sql_frozen_reaches(x, r, view)) {
+        if (!is_stored || (has_warned && !table_is_history(view)) ||
+            !sql_frozen_reaches(x, r, view)) {
+            continue;
+        }
+        if (!has_warned) {
             warn_of_update(x, view);
+            has_warned = true;
+        }
+        if (table_is_history(view)) {
+            sql_record_updated_gaps(x, r, assigned);
             return;
         }
     }

@@ -59,7 +59,7 @@ bool sql_next_bucket_step(struct cursor *steps, const struct table *view, struct
             rollup_change_read(d.body, &change, NULL) == ERR_OK &&
             (change.view_id == view->id ||
              (change.view_id == 0 && bytes_equal(change.view, bytes_str(view->name)))) &&
-            change.action != ROLLUP_AWAIT) {
+            change.action != ROLLUP_AWAIT && change.action != ROLLUP_COVER) {
             *body = d.body;
             return true;
         }

@@ -3,6 +3,7 @@
 #include "sql/dml/buckets/bucket_writer.h"
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "sql/dml/buckets/bucket_changes.h"
 
 static void commit_change(struct bucket_writer *w)
@@ -79,6 +80,18 @@ void bucket_writer_put_record(struct bucket_writer *w, struct bytes record)
     if (w->change.size >= (w->change_size > 0 ? w->change_size : LIMIT_MIB) ||
         (w->pace != NULL && w->record_count == w->pace->slice_series)) {
         end_change(w);
+    }
+}
+
+void bucket_writer_put_gap(struct bucket_writer *w, const struct table *t,
+                           const struct rollup_gap *gap, bool closes)
+{
+    if (catalog_cluster_version(w->x->context->catalog) >= CLUSTER_VERSION_6) {
+        end_record(w);
+        buf_reset(&w->record);
+        rollup_gap_put_record(&w->record, gap, t, closes);
+        bucket_writer_put_record(w, buf_bytes(&w->record));
+        buf_reset(&w->record);
     }
 }
 

@@ -298,10 +298,37 @@ struct time_range sql_frozen_times(struct sql_execution *x, const struct sql_fro
     if (!r->shape.has_start && !r->shape.has_end) {
         return (struct time_range){INT64_MIN, INT64_MAX};
     }
+    return sql_frozen_bounds(x, r, end);
+}
+
+struct time_range sql_frozen_bounds(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                    int64_t end)
+{
     int64_t oldest = sql_first_stored_time(r->table, -SQL_TIME_EXACT);
     int64_t first = find_change(x, r, r->starts, true, oldest, end);
     return (struct time_range){first == oldest ? INT64_MIN : first,
-                               find_change(x, r, r->ends, false, first, end) - 1};
+                               find_change(x, r, r->upper_bounds, false, first, end) - 1};
+}
+
+size_t sql_frozen_list_hashes(struct sql_execution *x, const struct sql_frozen_selection *r,
+                              uint64_t out[SQL_LISTED_SERIES_MAX])
+{
+    struct series_walk w;
+    size_t count = 0;
+    bool fits = r->shape.has_tags;
+    begin_walk(&w, x, r, false);
+    while (fits && walk_on(&w, x, r)) {
+        fits = count + w.rows.count <= SQL_LISTED_SERIES_MAX;
+        for (size_t i = 0; fits && i < w.rows.count; i++) {
+            out[count++] = w.rows.series[i]->hash;
+        }
+    }
+    end_walk(&w);
+    if (!fits || w.failure.code != ERR_OK) {
+        out[0] = 0;
+        return 1;
+    }
+    return count;
 }
 
 void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_selection *r,

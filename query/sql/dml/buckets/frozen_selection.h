@@ -48,6 +48,14 @@ bool sql_frozen_reaches(struct sql_execution *x, const struct sql_frozen_selecti
 /* Returns the times before 'end' that the statement selects. An open side has no limit. */
 struct time_range sql_frozen_times(struct sql_execution *x, const struct sql_frozen_selection *r,
                                    int64_t end);
+/* The same for any conditions. The range may be too wide. */
+struct time_range sql_frozen_bounds(struct sql_execution *x, const struct sql_frozen_selection *r,
+                                    int64_t end);
+/* Gives the hashes of the keys of the selected series, and returns their number. If they are too
+ * many or unknown, it gives one 0. */
+enum { SQL_LISTED_SERIES_MAX = 16 };
+size_t sql_frozen_list_hashes(struct sql_execution *x, const struct sql_frozen_selection *r,
+                              uint64_t out[SQL_LISTED_SERIES_MAX]);
 /* Visits the series that the conditions on tags select, in batches. */
 void sql_frozen_visit_series(struct sql_execution *x, const struct sql_frozen_selection *r,
                              sql_frozen_visitor *visit, void *context);
@@ -68,5 +76,13 @@ enum sql_rowless_nulls { SQL_NO_ROWLESS_NULLS, SQL_NULLS_IN_EMPTY_SERIES, SQL_NU
  * the transaction's own changes. */
 enum sql_rowless_nulls sql_find_rowless_nulls(struct sql_execution *x, const struct table *t,
                                               const char *tag);
+
+/* --- bucket_gaps.c --- */
+
+/* Call these if the statement may select rows of frozen history that stays as it is. They add a
+ * step that records the gap. */
+void sql_record_deleted_gaps(struct sql_execution *x, const struct sql_frozen_selection *r);
+void sql_record_updated_gaps(struct sql_execution *x, const struct sql_frozen_selection *r,
+                             const struct sql_targets *assigned);
 
 #endif

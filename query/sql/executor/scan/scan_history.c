@@ -161,9 +161,31 @@ static void check_cuts(const struct sql_history_scan *h)
     }
 }
 
+static enum err_code init_request(const struct sql_history_scan *h, struct scan_request *r,
+                                  struct err *e)
+{
+    struct sql_operator *op = h->op;
+    struct tsdb_query query = h->query;
+    query.partial = true;
+    query.aggregates = sql_partials_of(&op->arena, &op->plan->scan);
+    query.aggregate_count = op->plan->scan.aggregates.count;
+    return scan_request_init(r, op->run->view->version->catalog, &query, e);
+}
+
+static void check_gaps(const struct sql_history_scan *h)
+{
+    struct scan_request r = {0};
+    struct err e;
+    if (init_request(h, &r, &e) == ERR_OK || sql_fail_with(h->op->run->context, &e)) {
+        sql_report_gaps(h->op, &h->query, &r);
+    }
+    scan_request_deinit(&r);
+}
+
 /* node/console/resolution.js reads this text. */
 static void report_resolution(const struct sql_history_scan *h)
 {
+    check_gaps(h);
     check_cuts(h);
     struct buf text = {0};
     buf_printf(&text, "\"%.63s\" is read from its history, at a resolution of ",
@@ -178,14 +200,10 @@ static void report_resolution(const struct sql_history_scan *h)
 static const char *ask_storage(const struct sql_history_scan *h)
 {
     struct sql_operator *op = h->op;
-    struct tsdb_query query = h->query;
-    query.partial = true;
-    query.aggregates = sql_partials_of(&op->arena, &op->plan->scan);
-    query.aggregate_count = op->plan->scan.aggregates.count;
     struct scan_request r = {0};
     struct buf why = {0};
     struct err e;
-    if (scan_request_init(&r, op->run->view->version->catalog, &query, &e) != ERR_OK) {
+    if (init_request(h, &r, &e) != ERR_OK) {
         buf_printf(&why, "%s", e.text);
     } else {
         (void)history_can_answer(h->spans.items[0].level, &r, &why);
@@ -213,8 +231,14 @@ void sql_history_begin(struct sql_history_scan *h, struct sql_operator *op,
                        struct tsdb_query *query)
 {
     const struct sql_scan *scan = &op->plan->scan;
-    if (!scan->history.is_wanted || (query->has_until && query->until <= query->from) ||
-        !reaches_frozen(op, query->from) || !sql_history_is_on(op->run->context)) {
+    bool reads_view = scan->rollup.view != NULL && op->run->program->wants_history;
+    if (!(scan->history.is_wanted || reads_view) ||
+        (query->has_until && query->until <= query->from) || !reaches_frozen(op, query->from) ||
+        !sql_history_is_on(op->run->context)) {
+        return;
+    }
+    if (reads_view) {
+        sql_report_gaps(op, query, NULL);
         return;
     }
     h->op = op;

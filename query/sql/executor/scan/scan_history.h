@@ -35,4 +35,9 @@ void sql_history_note_rows(struct sql_history_scan *h, const struct sql_reader *
  * aggregates are now to be read with h->query. */
 struct sql_series_list sql_history_end(struct sql_history_scan *h);
 
+/* scan_gaps.c: warns of the gaps that affect a scan of history, which has the partial request 'r'.
+ * With NULL, it warns of the gaps of the scan's materialized view. The range must not be empty. */
+void sql_report_gaps(struct sql_operator *op, const struct tsdb_query *query,
+                     const struct scan_request *r);
+
 #endif

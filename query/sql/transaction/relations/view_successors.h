@@ -56,4 +56,10 @@ bool history_successors_need_copy(const struct view_successors *s);
 void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
                              struct copy_pace *pace);
 
+/* --- successor_gaps.c --- */
+
+/* Writes the gaps of the successor of 'view', after its buckets. 'converter' may be NULL. */
+void view_successors_put_gaps(const struct view_successors *s, const struct table *view,
+                              struct bucket_writer *w, const struct bucket_converter *converter);
+
 #endif

@@ -1,0 +1,170 @@
+# SPDX-License-Identifier: Apache-2.0
+"""History records its gaps, and exactly the queries that meet one warn.
+
+    test_history_gaps.py PROGRAMS [unittest arguments]
+"""
+
+import itertools
+import shutil
+import signal
+import subprocess
+import tempfile
+import unittest
+import urllib.parse
+
+import psycopg
+
+from harness import SqlCluster, take_programs, web
+
+PROGRAMS = take_programs()
+KEEP = "ALTER TABLE t KEEP ROWS FOR 100y, 1h FOR 100y, 1d FOREVER"
+# The series a and b have a row in each hour of 1 to 4 January. The first two days are history.
+TABLE = f"""CREATE TABLE t (ts timestamptz, k text, v int NOT NULL, w int, line int)
+        WITH (tsdb.hypertable, tsdb.segmentby = 'k');
+    INSERT INTO t SELECT timestamptz '2025-01-01' + i / 2 * interval '1h', chr(97 + i % 2), 1, 2, 3
+        FROM generate_series(0, 191) i; {KEEP}"""
+VIEW = """CREATE MATERIALIZED VIEW days AS
+    SELECT time_bucket('1d', ts) b, k, {} n FROM t GROUP BY 1, 2"""
+LACKS_V = 'incomplete, because the history of "t" lacks "v" before 2025-01-03T00:00:00Z'
+
+
+class Gaps(unittest.TestCase):
+    numbers = itertools.count()
+
+    @classmethod
+    def setUpClass(cls):
+        cls.node = cls.enterClassContext(SqlCluster(PROGRAMS))
+
+    def setUp(self):
+        self.connect(self.new_database())
+        self.run_all(TABLE, "SELECT drop_chunks('t', timestamptz '2025-01-03')")
+
+    def new_database(self):
+        name = f"d{next(self.numbers)}"
+        self.node.psql(f"CREATE DATABASE {name}")
+        return name
+
+    def connect(self, database):
+        self.database, self.dsn = database, self.node.dsn(0, database)
+        self.connection = self.enterContext(psycopg.connect(self.dsn, autocommit=True))
+        self.connection.add_notice_handler(lambda notice: self.warnings.extend(
+            [notice.message_primary] * (notice.severity == "WARNING")))
+
+    def run_all(self, *statements):
+        """Returns the warnings of the last one."""
+        for text in statements:
+            self.warnings = []
+            self.connection.execute(text)
+        return " ".join(self.warnings)
+
+    def warning(self, items, rest=""):
+        return self.run_all(f"SELECT {items} FROM t WHERE ts > '-infinity' {rest}")
+
+    def gaps(self):
+        return self.connection.execute(
+            "SELECT gaps FROM pg_stat_materialized_views WHERE relname = 't@1d'").fetchone()[0]
+
+    def lose_v(self):
+        self.run_all(f"{KEEP} EXCEPT (v)", KEEP)
+
+    def test_an_ended_except_concerns_only_its_column_and_times(self):
+        self.assertIsNone(self.gaps())
+        self.lose_v()
+        self.run_all("SELECT drop_chunks('t', timestamptz '2025-01-04')", "ALTER TABLE t ADD x int")
+        for items in "count(v)", "avg(v * 8)", "first(v, ts)":
+            self.assertIn(LACKS_V, self.warning(items))
+            self.assertEqual(self.warning(items, "AND ts >= '2025-01-03'"), "")
+        self.assertEqual(self.warning("count(*), sum(w), sum(x)"), "")
+        self.assertEqual(self.gaps(),
+                         'lacks "v" before 2025-01-03T00:00:00Z (not kept at that time)')
+        query = urllib.parse.urlencode(
+            {"db": self.database, "q": "SELECT sum(v) FROM t WHERE time >= '2025-01-01'"})
+        self.assertIn(LACKS_V, str(web.post(self.node.https[0], f"/query?{query}", b"").json()))
+        self.assertIn(LACKS_V, self.run_all(
+            "CREATE ALERT a EVERY 1h AS SELECT sum(v) AS value FROM t WHERE ts > '-infinity'"))
+        self.run_all("SET on_short_history = 'error'")
+        self.assertRaises(psycopg.errors.ObjectNotInPrerequisiteState, self.warning, "sum(v)")
+        self.run_all("TRUNCATE t")
+        self.assertIsNone(self.gaps())
+
+    def test_a_rewrite_records_what_it_cannot_convert(self):
+        self.run_all("ALTER TABLE t ALTER v TYPE int8 USING v * 2, ALTER w TYPE float8",
+                     "ALTER TABLE t SET (tsdb.segmentby = 'k, line')")
+        self.assertIn(LACKS_V, self.warning("sum(v)"))
+        for rest in "AND line = 3", "AND line % 2 = 1", "GROUP BY line":
+            self.assertIn('lacks "line"', self.warning("count(*)", rest))
+        self.assertEqual(self.warning("sum(w)", "GROUP BY k"), "")
+
+    def test_an_update_concerns_only_its_columns_series_and_times(self):
+        self.run_all("UPDATE t SET w = 5 WHERE ts >= '2025-01-03'", "BEGIN", "UPDATE t SET w = 0",
+                     "ROLLBACK", "SET on_short_history = 'error'",
+                     "UPDATE t SET v = 7 WHERE k = 'a' AND ts >= '2025-01-02 10:30' AND w > 0")
+        self.assertRegex(self.warning("sum(v)", "AND k = 'a'"),
+                         'out of date.* "v" in some series from 2025-01-02T10:00:00Z to 2025-01-03')
+        for items, rest in (("sum(w)", "GROUP BY k"), ("sum(v)", "AND k = 'b'"),
+                            ("sum(v)", "AND ts < '2025-01-02 10:00'")):
+            self.assertEqual(self.warning(items, rest), "")
+        self.run_all("DELETE FROM t WHERE k = 'a'")
+        self.assertIsNone(self.gaps())
+        self.run_all("UPDATE t SET k = 'z' WHERE k = 'b'")
+        self.assertIn('old values of "k"', self.warning("count(*)", "AND k = 'z'"))
+
+    def test_a_delete_leaves_a_gap_where_buckets_stay(self):
+        self.run_all("DELETE FROM t WHERE ts < '2025-01-04'",
+                     "DELETE FROM t WHERE k = 'a' AND ts >= '2025-01-02 10:30'")
+        self.assertRegex(self.gaps(), "^counts deleted rows in some series"
+                         " from 2025-01-02T10:00:00Z to 2025-01-02T11:00:00Z [^;]*$")
+        self.assertEqual(self.warning("max(v)", "AND k = 'b'"), "")
+        self.run_all("DELETE FROM t WHERE v > 9000")
+        self.assertIn("counts deleted rows", self.warning("max(v)", "AND k = 'b'"))
+
+    def test_a_rewrite_takes_the_gaps_of_its_own_transaction(self):
+        self.run_all(f"{KEEP} EXCEPT (v)", "BEGIN", KEEP, "UPDATE t SET w = 0",
+                     "ALTER TABLE t RENAME w TO x", "ALTER TABLE t ALTER line TYPE real", "COMMIT")
+        self.assertIn(LACKS_V, self.warning("sum(v)"))
+        self.assertIn('old values of "x"', self.warning("sum(x)"))
+
+    def test_a_rewrite_under_an_old_snapshot_loses_no_gap(self):
+        self.run_all("BEGIN ISOLATION LEVEL REPEATABLE READ", "SELECT count(*) FROM t")
+        self.node.psql("UPDATE t SET v = 0 WHERE ts < '2025-01-02'", database=self.database)
+        self.assertRaises(psycopg.errors.SerializationFailure, self.run_all,
+                          "ALTER TABLE t ALTER w TYPE float8")
+
+    def test_a_later_view_warns_until_its_buckets_are_loaded(self):
+        for aggregate in "stddev(v)", "sum(v)":
+            self.run_all("DROP MATERIALIZED VIEW IF EXISTS days", VIEW.format(aggregate))
+            self.assertIn("before the view was created", self.run_all("TABLE days"))
+            self.assertEqual(self.run_all("SELECT * FROM days WHERE b >= '2025-01-03'"), "")
+        self.assertIn("before the view was created",
+                      self.run_all("ALTER TABLE t ALTER w TYPE float8", "TABLE days"))
+        self.assertEqual(self.run_all(
+            "CREATE TABLE old AS SELECT time_bucket('1d', ts) b, k, sum(v) n FROM t GROUP BY 1, 2",
+            "REFRESH MATERIALIZED VIEW days LOAD FROZEN FROM old", "TABLE days"), "")
+
+    @unittest.skipUnless(shutil.which("pg_dump"), "pg_dump is not installed")
+    def test_a_restart_an_export_and_a_dump_preserve_the_gaps(self):
+        self.lose_v()
+        self.run_all("UPDATE t SET w = 0", VIEW.format("sum(v)"), "CHECKPOINT",
+                     f"ALTER DATABASE {self.database} SET on_short_history = 'error'")
+        gaps, copies = self.gaps(), [self.database, "imported"]
+        self.node.stop(0, signal.SIGKILL)
+        self.node.start(0)
+        self.node.wait("a healthy node", self.node.healthy)
+        folder = self.enterContext(tempfile.TemporaryDirectory()) + "/export"
+        self.node.run("export", self.database, folder)
+        self.node.run("import", folder, "--database", "imported")
+        for options in [], ["--inserts"]:
+            copies.append(self.new_database())
+            dump = subprocess.run(["pg_dump", *options, self.dsn], capture_output=True, timeout=60)
+            self.assertEqual(dump.returncode, 0, dump.stderr)
+            subprocess.run(["psql", "-Xq", "-vON_ERROR_STOP=1", self.node.dsn(0, copies[-1])],
+                           input=dump.stdout, capture_output=True, check=True, timeout=60)
+        for copy in copies:
+            self.connect(copy)
+            self.assertEqual(self.gaps(), gaps)
+            self.assertIn("before the view was created",
+                          self.run_all("SET on_short_history = 'warn'", "TABLE days"))
+
+
+if __name__ == "__main__":
+    unittest.main()
