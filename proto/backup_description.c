@@ -8,6 +8,7 @@
 #include "base/crc32c.h"
 #include "base/hash.h"
 #include "base/text/ascii.h"
+#include "base/text/digits.h"
 
 enum { MAGIC = 0x4b424d54 /* "TMBK" */, HEADER_SIZE = 8, FILE_SIZE_BITS = 44 };
 
@@ -35,6 +36,17 @@ static size_t find_earlier(const char *place)
 bool backup_is_earlier(const char *place)
 {
     return find_earlier(place) != SIZE_MAX;
+}
+
+uint64_t backup_earlier_index(const char *place)
+{
+    size_t end = trim(place, strlen(place), "/");
+    size_t start = trim(place, end, "0123456789");
+    uint64_t index = 0;
+    return backup_is_earlier(place) &&
+                   digits_read(bytes_of(place + start, end - start), INT64_MAX, &index)
+               ? index
+               : 0;
 }
 
 enum err_code backup_files_dir(const char *place, char *dst, size_t size, struct err *e)

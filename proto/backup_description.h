@@ -24,6 +24,8 @@ enum { BACKUP_DESCRIPTION_SIZE_MAX = 64 * 1024 * 1024, BACKUP_FILE_NAME_SIZE_MAX
 
 /* Whether 'place' has the form DIR/earlier/backup-INDEX. */
 bool backup_is_earlier(const char *place);
+/* That INDEX, or 0 for any other place. */
+uint64_t backup_earlier_index(const char *place);
 /* Writes the directory with the files of the backup at 'place'. ERR_RANGE: it does not fit. */
 MUST_CHECK enum err_code backup_files_dir(const char *place, char *dst, size_t size, struct err *e);
 /* Whether a file of a backup may have this name. No such name leads out of its directory. */

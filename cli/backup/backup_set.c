@@ -98,6 +98,14 @@ struct backup_files backup_set_files(const struct backup_set *s, size_t first)
     return all;
 }
 
+size_t backup_files_position(const struct backup_files *all, const Tidemark__V1__BackupFile *file)
+{
+    const Tidemark__V1__BackupFile **found =
+        bsearch(file->name, all->items, all->count, sizeof(void *), compare_name);
+    CHECK(found != NULL);
+    return (size_t)(found - all->items);
+}
+
 enum err_code backup_set_check(const struct backup_set *s, size_t first, struct err *e)
 {
     for (size_t i = first; i < s->count; i++) {

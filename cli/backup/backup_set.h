@@ -33,6 +33,8 @@ struct backup_files {
 
 /* Lists the files of the readable backups from position 'first' on. */
 struct backup_files backup_set_files(const struct backup_set *s, size_t first);
+/* The list must have a file of that name. */
+size_t backup_files_position(const struct backup_files *all, const Tidemark__V1__BackupFile *file);
 /* Fails if a description from position 'first' on is unreadable. */
 MUST_CHECK enum err_code backup_set_check(const struct backup_set *s, size_t first, struct err *e);
 /* Removes the backups before position 'first', and then the files that no other one needs. No file

@@ -111,7 +111,14 @@ static enum cli_exit verify(struct cli *cli, bool prints)
 
 static enum cli_exit run_verify(struct cli *cli)
 {
-    return verify(cli, true);
+    enum cli_exit exit = verify(cli, true);
+    if (!object_url_is(cli_argument(cli, 0))) {
+        return backup_commands_verify_earlier(cli, exit);
+    }
+    if (exit == CLI_OK) {
+        cli_note(cli, "checked only this backup; 'tidemark backup list' has the URL of each");
+    }
+    return exit;
 }
 
 /* --- backup --- */
@@ -502,7 +509,8 @@ static const struct cli_command commands[] = {
      .arguments_max = 1,
      .arguments_are_files = true,
      .summary = "check every checksum of a backup, without a cluster",
-     .details = "  Exits with 1 if a file is missing or corrupt, and names each such file.",
+     .details = "  Checks all backups of a directory, or one backup in a bucket.\n"
+                "  Exits with 1 if a file is missing or corrupt, and names each such file.",
      .run = run_verify},
     {.path = "backup",
      .arguments = "DIR|URL",

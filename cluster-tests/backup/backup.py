@@ -33,9 +33,9 @@ def rows_of(cluster):
     return sorted(cluster.run("scan", "d.m", "--format=csv").stdout.splitlines())
 
 
-def restored_rows(folder):
+def restored_rows(folder, command="restore"):
     restored = SqlCluster(PROGRAMS)
-    subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", folder, restored.data(0), "--name=n1"],
+    subprocess.run([f"{PROGRAMS}/tidemarkd", command, folder, restored.data(0), "--name=n1"],
                    check=True, capture_output=True, timeout=120)
     with restored:
         return rows_of(restored)
@@ -142,7 +142,19 @@ class Backup(unittest.TestCase):
             node.psql(f"RESTORE TABLE d.m FROM BACKUP '{earlier}'")
             self.assertEqual(rows_of(node), rows)
 
+            told = node.run("backup", "verify", self.folder).stderr
+            for place in places():
+                self.assertIn(f"checked {place}: intact", told)
+            self.assertEqual(restored_rows(earlier, "salvage"), rows)
+
             flip(parts_in(self.folder)[-1])
+            done = node.run("backup", "verify", self.folder, check=False)
+            self.assertEqual(done.returncode, 1)
+            self.assertIn(f"checked {earlier}: 1 of", done.stderr)
+            self.assertIn(f"checked {self.folder}: intact", done.stderr)
+            intact = set(restored_rows(earlier, "salvage"))
+            self.assertLess(intact, set(rows))
+            self.assertGreater(len(intact), 10)
             self.assertIn("nothing was pruned",
                           node.run("backup", "prune", self.folder, "--keep=3", check=False).stderr)
             node.run("backup", "prune", self.folder, "--keep=1", "--dry-run")

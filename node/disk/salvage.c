@@ -90,11 +90,21 @@ static enum err_code check_target(struct salvage *s, struct err *e)
 
 /* --- the checkpoint --- */
 
-/* Only a restore knows which of the shared manifests belongs to an earlier backup. */
-static enum err_code find_files(const struct salvage *s, char dir[IO_PATH_MAX], struct err *e)
+/* The backups of a directory share their files. The name of an earlier one gives its checkpoint,
+ * because its description may be corrupt. */
+static enum err_code choose_backup(struct salvage *s, struct err *e)
 {
-    return s->options->strict ? backup_files_dir(s->options->from, dir, IO_PATH_MAX, e)
-                              : io_join(dir, s->options->from, "tsdb", e);
+    const char *from = s->options->from;
+    if (s->options->strict || !backup_is_earlier(from)) {
+        return ERR_OK;
+    }
+    bool exists = false;
+    uint64_t index = backup_earlier_index(from);
+    enum err_code code = io_exists(s->options->io, from, &exists, e);
+    s->until = index < s->until ? index : s->until;
+    return code != ERR_OK || exists
+               ? code
+               : err_set(e, ERR_NOT_FOUND, "%s does not exist: see 'tidemark backup list'", from);
 }
 
 static enum err_code open_state(struct salvage *s, struct err *e)
@@ -108,7 +118,7 @@ static enum err_code open_state(struct salvage *s, struct err *e)
                                                 .strict = s->options->strict,
                                                 .progress = s->options->progress,
                                                 .context = s->options->context};
-    enum err_code code = find_files(s, s->from, e);
+    enum err_code code = backup_files_dir(s->options->from, s->from, IO_PATH_MAX, e);
     code = code == ERR_OK ? tsdb_rescue(&s->cold.dirs, &r, e) : code;
     if (code == ERR_OK && s->options->strict && r.index != s->until) {
         return err_set(e, ERR_CORRUPT, "checkpoint %" PRIu64 " cannot be read: %s", s->until,
@@ -124,6 +134,10 @@ static enum err_code open_state(struct salvage *s, struct err *e)
     s->has_holes = r.parts_dropped > 0 || r.series_dropped > 0 || r.cold_dropped > 0;
     if (r.manifests_bad > 0) {
         buf_printf(s->text, "dropped: %u newer checkpoints: %s\n", r.manifests_bad, r.reason);
+    }
+    if (r.manifests_bad == 0 && s->options->until == 0 &&
+        r.index < backup_earlier_index(s->options->from)) {
+        buf_printf(s->text, "dropped: checkpoint %" PRIu64 ": its manifest is missing\n", s->until);
     }
     if (r.index == 0) {
         buf_printf(s->text, "kept: no checkpoint\n");
@@ -528,11 +542,15 @@ static enum err_code check_any(const struct salvage *s, struct err *e)
 {
     char path[IO_PATH_MAX];
     bool exists = false;
-    enum err_code code = find_files(s, path, e);
+    enum err_code code = backup_files_dir(s->options->from, path, sizeof path, e);
     if (code == ERR_OK) {
         code = io_exists(s->options->io, path, &exists, e);
     }
     uint64_t oldest = code == ERR_OK && exists ? tsdb_rescue_oldest(s->options->io, path) : 0;
+    if (oldest > s->until && s->options->until == 0) {
+        return err_set(e, ERR_NOT_FOUND, "%s lacks the manifest of this backup: use another backup",
+                       path);
+    }
     if (oldest > s->until) {
         return err_set(e, ERR_NOT_FOUND,
                        "the oldest checkpoint in %s is at entry %" PRIu64 ", after --until %" PRIu64
@@ -580,6 +598,9 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
 static enum err_code salvage(struct salvage *s, struct err *e)
 {
     enum err_code code = lock_source(s, e);
+    if (code == ERR_OK) {
+        code = choose_backup(s, e);
+    }
     if (code == ERR_OK) {
         code = check_version(s, e);
     }

@@ -110,3 +110,13 @@ TEST(backup_description, only_an_earlier_backup_has_its_files_further_up)
     }
     EXPECT_ERR(backup_files_dir("/b", dir, strlen("/b/tsdb"), NULL), ERR_RANGE);
 }
+
+TEST(backup_description, only_the_place_of_an_earlier_backup_has_an_index)
+{
+    EXPECT_UINT(backup_earlier_index("/b/earlier/backup-13"), 13);
+    EXPECT_UINT(backup_earlier_index("earlier/backup-13//"), 13);
+    EXPECT_UINT(backup_earlier_index("/b/earlier/backup-"), 0);
+    EXPECT_UINT(backup_earlier_index("/b/earlier/backup-99999999999999999999"), 0);
+    EXPECT_UINT(backup_earlier_index("/b/backup-13"), 0);
+    EXPECT_UINT(backup_earlier_index(""), 0);
+}
