@@ -415,20 +415,24 @@ enum err_code settings_parse(const struct setting *s, struct bytes text,
 {
     char range[SETTING_RANGE_SIZE];
     settings_range(s, range);
+    const char *names = s->key == SETTING_KEY_TS_WAL_LEVEL
+                            ? "; the levels' names are off, sync, flush and byrl"
+                            : "";
     if (s->type != SETTING_TEXT) {
         text = ascii_trim_spaces(text);
     }
     int shown = (int)(text.size < SHOWN_SIZE_MAX ? text.size : SHOWN_SIZE_MAX);
     const char *start = text.size > 0 ? (const char *)text.data : "";
     if (!parse_typed(s, text, canonical, number)) {
-        return err_set(e, ERR_INVALID, "%s: \"%.*s\" %s (%s)", s->name, shown, start,
-                       how_written(s->type), range);
+        return err_set(e, ERR_INVALID, "%s: \"%.*s\" %s (%s)%s", s->name, shown, start,
+                       how_written(s->type), range, names);
     }
     if (s->type == SETTING_BOOL || s->type == SETTING_ENUM || s->type == SETTING_TEXT) {
         return ERR_OK;
     }
     if (*number < s->min || *number > s->max) {
-        return err_set(e, ERR_RANGE, "%s: \"%.*s\" is outside %s", s->name, shown, start, range);
+        return err_set(e, ERR_RANGE, "%s: \"%.*s\" is outside %s%s", s->name, shown, start, range,
+                       names);
     }
     print_number(s->type, *number, canonical);
     return ERR_OK;

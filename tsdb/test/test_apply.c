@@ -531,8 +531,9 @@ TEST(apply, validation_refuses_what_would_fail_and_changes_nothing)
     buf_reset(&body);
     wire_put_str(&body, 1, "ts.wal.wal_level");
     wire_put_str(&body, 2, "9");
-    EXPECT_STR(validate(&f, COMMAND_SET_SETTING, buf_bytes(&body)),
-               "ts.wal.wal_level: \"9\" is outside 0..3");
+    EXPECT_STR(
+        validate(&f, COMMAND_SET_SETTING, buf_bytes(&body)),
+        "ts.wal.wal_level: \"9\" is outside 0..3; the levels' names are off, sync, flush and byrl");
     EXPECT_STR(validate(&f, COMMAND_CHECKPOINT, (struct bytes){0}), "ok");
     EXPECT_STR(validate(&f, COMMAND_OPEN_SESSION, (struct bytes){0}), "ok");
     EXPECT_CONTAINS(validate(&f, COMMAND_PART, buf_bytes(&body)), "can't be proposed");

@@ -90,10 +90,13 @@ TEST(settings, bad_values_are_refused_with_the_range)
 {
     struct err e;
     EXPECT_STR(parse("ts.wal.wal_level", "4", &e), "RANGE");
-    EXPECT_STR(e.text, "ts.wal.wal_level: \"4\" is outside 0..3");
+    EXPECT_STR(
+        e.text,
+        "ts.wal.wal_level: \"4\" is outside 0..3; the levels' names are off, sync, flush and byrl");
     EXPECT_STR(parse("ts.wal.wal_level", "-1", &e), "RANGE");
     EXPECT_STR(parse("ts.wal.wal_level", "high", &e), "INVALID");
-    EXPECT_STR(e.text, "ts.wal.wal_level: \"high\" is not a whole number (0..3)");
+    EXPECT_STR(e.text, "ts.wal.wal_level: \"high\" is not a whole number (0..3); the levels' names "
+                       "are off, sync, flush and byrl");
     EXPECT_STR(parse("ts.wal.wal_level", "", &e), "INVALID");
     EXPECT_STR(parse("ts.wal.wal_level", "3 4", &e), "INVALID");
     EXPECT_STR(parse("ts.wal.wal_level", "99999999999999999999", &e), "INVALID");

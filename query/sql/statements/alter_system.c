@@ -109,6 +109,8 @@ static void refuse_value(struct sql_context *c, const struct alteration *a, enum
              p->name, a->value);
     if (s->type == SETTING_ENUM) {
         hint_choices(c, s->choices);
+    } else if (s->key == SETTING_KEY_TS_WAL_LEVEL) {
+        sql_hint(c, "Available values: 0 to 3, or off, sync, flush, byrl.");
     } else if (s->type == SETTING_TEXT) {
         sql_hint(c, "Give one line of up to %d bytes.", SETTING_VALUE_SIZE - 1);
     } else if (p->unit != NULL) {
