@@ -101,6 +101,26 @@ static enum cli_exit run_db_create(struct cli *cli)
     return exit;
 }
 
+static void warn_of_expiring_tables(struct cli *cli, char *database)
+{
+    Tidemark__V1__ListTablesRequest request;
+    tidemark__v1__list_tables_request__init(&request);
+    request.database = database;
+    Tidemark__V1__ListTablesResponse *all = NULL;
+    struct err e = {0};
+    if (table_list(cli, &request, &all, &e) != ERR_OK) {
+        cli_note(cli, "cannot check whether existing tables have a shorter retention: %s", e.text);
+        return;
+    }
+    for (size_t i = 0; i < all->n_tables; i++) {
+        const Tidemark__V1__TableDefinition *t = all->tables[i];
+        if (table_has_time(t)) {
+            warn_of_kept_retention(cli, "table", t->table, t->retention_ms);
+        }
+    }
+    tidemark__v1__list_tables_response__free_unpacked(all, NULL);
+}
+
 static enum cli_exit run_db_alter(struct cli *cli)
 {
     Tidemark__V1__AlterDatabaseRequest request;
@@ -118,8 +138,9 @@ static enum cli_exit run_db_alter(struct cli *cli)
     cluster_pack(&request.base, &message);
     enum cli_exit exit =
         cli_change(cli, "/tidemark.v1.Admin/AlterDatabase", &message, ERR_OK, "altered");
-    if (exit == CLI_OK && cli->format == FORMAT_TABLE) {
+    if (exit == CLI_OK) {
         cli_note(cli, "the retention applies to new tables; existing tables keep theirs");
+        warn_of_expiring_tables(cli, request.database);
     }
     return exit;
 }

@@ -124,6 +124,43 @@ class Keep(fixture.ClientTest):
         web.post(self.cluster.https[self.node], f"/query?q={statement}", "").check()
         self.assertLessEqual({"air": "10d", "water": before}.items(), self.retentions().items())
 
+    def alter_policy(self, duration):
+        statement = f"ALTER+RETENTION+POLICY+autogen+ON+{self.database}+DURATION+{duration}"
+        return web.post(self.cluster.https[self.node], f"/query?q={statement}", "").check().text
+
+    def test_a_shorter_policy_spares_an_own_keep_with_levels(self):
+        self.fill()
+        self.query("ALTER TABLE water KEEP ROWS FOREVER, 1h FOREVER")
+        before = self.retentions()["water"]
+        self.assertIn("their own KEEP", self.alter_policy("10d"))
+        self.assertLessEqual({"air": "10d", "water": before}.items(), self.retentions().items())
+
+    def test_a_longer_default_warns_of_tables_that_go_on_expiring(self):
+        self.fill()
+        self.assertNotIn("shorter", self.alter_policy("INF"))
+        self.query("ALTER TABLE water KEEP ROWS FOR 7d")
+        self.alter_policy("30d")
+        for _ in range(2):
+            self.assertIn("keep a shorter retention", self.alter_policy("INF"))
+        told = self.cluster.run("db", "alter", self.database, "--retention=0", "--format=json")
+        self.assertIn("'water' keeps its shorter retention of 7d", told.stderr)
+        self.assertNotIn("air", told.stderr)
+
+    def test_the_keep_of_a_database_counts_rows_and_follows_its_transaction(self):
+        self.fill()
+        state = f"SHOW CREATE DATABASE {self.database}; SHOW CREATE TABLE water"
+        before = self.query(state)
+        text = (f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 7d;"
+                "CREATE TABLE inside (ts timestamptz PRIMARY KEY, v int);"
+                "INSERT INTO inside VALUES (now(), 1);")
+        told = self.run_program("psql", "-Xc", f"{text} ROLLBACK", self.dsn)
+        self.assertEqual(self.query(state), before)
+        self.assertIn('200 rows of "water" older than 7d will expire', told.stderr)
+        self.query(f"{text} COMMIT")
+        write(self.cluster, self.node, self.database, "later v=1")
+        self.assertLessEqual({"water": "7d", "inside": "7d", "later": "7d"}.items(),
+                             self.retentions().items())
+
     def test_restore_names_the_shorter_default_that_it_leaves(self):
         self.fill()
         before = self.retentions()

@@ -248,6 +248,39 @@ static enum err_code create_policy(const struct catalog *c, const struct databas
     return ERR_OK;
 }
 
+#define SHORTER_TABLES                                                                             \
+    "some tables keep a shorter retention of their own, so their rows expire earlier; in SQL, "    \
+    "SHOW TABLES lists it, and ALTER TABLE ... KEEP changes it"
+
+/* 0 stands for ever. */
+static bool is_shorter(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > 0 && (b_ms == 0 || a_ms < b_ms);
+}
+
+struct skipped_tables {
+    bool has_own_keep; /* which the new retention would have shortened */
+    bool has_shorter;
+};
+
+static struct skipped_tables alter_followers(const struct catalog *c, const struct database *d,
+                                             uint64_t retention_ms, struct influx_plan *plan)
+{
+    struct skipped_tables skipped = {0};
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = catalog_next(c, TABLES_LISTED, d->name, &at)) != NULL;) {
+        if (!table_traits(t)->replaces_duplicates || t->retention_ms != d->retention_ms) {
+            skipped.has_shorter |=
+                table_is_base_table(t) && is_shorter(t->retention_ms, retention_ms);
+        } else if (t->declared.history.is_own && is_shorter(retention_ms, t->retention_ms)) {
+            skipped.has_own_keep = true;
+        } else if (retention_ms != t->retention_ms) {
+            alter_table(plan, t, retention_ms);
+        }
+    }
+    return skipped;
+}
+
 static enum err_code alter_policy(const struct catalog *c, const struct database *parent,
                                   const struct influx_query *q, struct influx_plan *plan,
                                   struct err *e)
@@ -262,30 +295,25 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
                        "CREATE RETENTION POLICY ... DEFAULT replaces it; %s",
                        q->policy, database_policy(parent), policy_advice(parent));
     }
-    if (!q->has_duration || q->duration_ms == d->retention_ms) {
+    if (!q->has_duration) {
+        return ERR_OK;
+    }
+    if (q->duration_ms == d->retention_ms) {
+        plan->warning =
+            alter_followers(c, d, q->duration_ms, plan).has_shorter ? SHORTER_TABLES : NULL;
         return ERR_OK;
     }
     enum err_code code = check_retention(c, q->duration_ms, e);
     if (code != ERR_OK) {
         return code;
     }
-    bool shortens =
-        q->duration_ms > 0 && (d->retention_ms == 0 || q->duration_ms < d->retention_ms);
-    bool spares_table = false;
-    const struct table *t = NULL;
-    for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
-        if (t->retention_ms != d->retention_ms) {
-            continue;
-        }
-        if (shortens && t->declared.history.is_own && !table_has_history(t)) {
-            spares_table = true; /* nothing would remain of rows that its own policy retains */
-        } else {
-            alter_table(plan, t, q->duration_ms);
-        }
-    }
-    if (spares_table) {
-        plan->warning = "older rows will expire, except in tables that have their own KEEP without "
-                        "history; change those in SQL with ALTER TABLE ... KEEP";
+    bool shortens = is_shorter(q->duration_ms, d->retention_ms);
+    struct skipped_tables skipped = alter_followers(c, d, q->duration_ms, plan);
+    if (skipped.has_shorter && !shortens) {
+        plan->warning = SHORTER_TABLES;
+    } else if (skipped.has_own_keep) {
+        plan->warning = "older rows will expire, except in tables that have their own KEEP; change "
+                        "those in SQL with ALTER TABLE ... KEEP";
     } else if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
         plan->warning = "rows that were written to other policies share these tables, and expire "
                         "too; " POLICY_ADVICE;

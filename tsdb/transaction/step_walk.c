@@ -73,7 +73,9 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
     if (d->command == COMMAND_ROLLUP) {
         return ERR_OK; /* this command does not change the catalog */
     }
-    if (d->command != COMMAND_ALTER_TABLE && d->command != COMMAND_DROP_TABLE) {
+    bool alters_database = d->command == COMMAND_ALTER_DATABASE &&
+                           catalog_cluster_version(w->catalog) >= CLUSTER_VERSION_6;
+    if (!alters_database && d->command != COMMAND_ALTER_TABLE && d->command != COMMAND_DROP_TABLE) {
         return err_set(e, ERR_INVALID, "this command cannot be a step");
     }
     const struct command command = {.kind = (enum command_kind)d->command, .body = d->body};

@@ -334,7 +334,9 @@ static bool set_default_retention(struct sql_execution *x, const char *name, uin
     struct buf body = {0};
     wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, name);
     wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, ms);
-    return sql_define(x, COMMAND_ALTER_DATABASE, &body, false, ERR_OK);
+    /* As a step, it commits or rolls back together with the retentions of the tables. */
+    bool is_step = catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6;
+    return sql_define(x, COMMAND_ALTER_DATABASE, &body, is_step, ERR_OK);
 }
 
 /* Returns whether the table has changed. */
@@ -351,7 +353,10 @@ static bool set_table_retention(struct sql_execution *x, const struct table *t,
     if (changed->retention_start_ms < keep_start_ms(x->context)) {
         changed->retention_start_ms = keep_start_ms(x->context);
     }
-    return sql_relation_put(x, t, changed, NULL) != NULL;
+    const char *warning = expiring_rows_describe(x, t, changed);
+    bool is_put = sql_relation_put(x, t, changed, NULL) != NULL;
+    expiring_rows_report(x, warning);
+    return is_put;
 }
 
 static void keep_only_rows(struct sql_execution *x, const struct catalog *before, const char *name,

@@ -199,7 +199,8 @@ static bool can_be_step(struct sql_transaction *t, enum command_kind kind)
     uint32_t version = catalog_cluster_version(catalog);
     catalog_unref(catalog);
     return version >= CLUSTER_VERSION_3 && t->now.deferred_count == 0 &&
-           (kind == COMMAND_ALTER_TABLE || kind == COMMAND_DROP_TABLE || kind == COMMAND_ACCESS);
+           (kind == COMMAND_ALTER_TABLE || kind == COMMAND_DROP_TABLE || kind == COMMAND_ACCESS ||
+            (kind == COMMAND_ALTER_DATABASE && version >= CLUSTER_VERSION_6));
 }
 
 static bool define_later(struct sql_transaction *t, struct sql_context *c,
