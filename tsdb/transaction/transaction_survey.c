@@ -4,6 +4,7 @@
 #include "tsdb/transaction/transaction_survey.h"
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/apply/future_rows.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/references.h"
@@ -332,6 +333,16 @@ static enum err_code survey_write(struct transaction_survey *s, const struct ste
     return code == ERR_OK ? survey_rows(s, w, e) : code;
 }
 
+/* Whether the buckets go to the hidden copy of a view, whose table is being rewritten. */
+static bool copies_buckets(const struct catalog *c, struct bytes change)
+{
+    struct command_object o =
+        command_object(&(struct command){.kind = COMMAND_ROLLUP, .body = change});
+    struct table *view = NULL;
+    return catalog_cluster_version(c) >= CLUSTER_VERSION_6 &&
+           catalog_find(c, o.database, o.table, &view, NULL) == ERR_OK && view->declared.is_filling;
+}
+
 static enum err_code survey_definition(struct transaction_survey *s, const struct step *step,
                                        struct err *e)
 {
@@ -342,7 +353,9 @@ static enum err_code survey_definition(struct transaction_survey *s, const struc
     }
     uint64_t before = s->series_count;
     code = rollup_check_change(s->walk.catalog, d.body, &s->series_count, &s->series_size, e);
-    add_growth(s, d.database, s->series_count - before);
+    if (!copies_buckets(s->walk.catalog, d.body)) {
+        add_growth(s, d.database, s->series_count - before);
+    }
     return code == ERR_OK && s->db != NULL
                ? rollup_check_freeze(s->db->versions.current->rollups, d.body, e)
                : code;
