@@ -300,6 +300,8 @@ class Standalone(Journey, Console):
         go_to("Tables")
         page.click("#kept-show", "Show")
         page.find("#kept td", "defaultdb.<b>")
+        self.assertRegex(page.texts("#kept pre")[0],
+                         r'^RESTORE TABLE "defaultdb"."<b>" FROM CHECKPOINT \d+ DRY RUN;')
         shoot("kept")
 
     def test_the_tables_page_shows_sizes_and_definitions_and_leads_to_the_chart(self):

@@ -3,7 +3,7 @@
 import { stateOf } from './address.js';
 import { isAbort, readRecords } from './api.js';
 import { metricCardinality, quotaNote } from './cardinality.js';
-import { loadDatabases, showTable } from './catalog.js';
+import { loadDatabases, quoteName, showTable } from './catalog.js';
 import { button, byId, codeBlock, element, expander, failure, fill, loading, table, tableRow } from './dom.js';
 import { clip, count, counted, DAY, duration, parseTime, SECOND, size, timeText } from './format.js';
 import { firstRowsGuide } from './guide.js';
@@ -21,7 +21,7 @@ const DISK_USERS = {
   'raft log': 'Raft log', 'local wal': 'Local WAL', 'cache': 'Cache of the object store', 'spill': 'Spill files of queries',
   'exports': 'Exports', 'set aside': 'Data that was set aside', 'other': 'Other files', 'kept checkpoints': 'Kept checkpoints',
 };
-const KEPT_COLUMNS = [['Checkpoint', 'subject'], ['Time (UTC)'], ['Cause'], ['Relations'], ['Size', 'number']];
+const KEPT_COLUMNS = [['Checkpoint', 'subject'], ['Time (UTC)'], ['Cause'], ['Relations'], ['Size', 'number'], ['Try the undo']];
 
 async function definition(subject) {
   const [{ create_statement: statement }] = await showTable('CREATE TABLE', subject);
@@ -101,16 +101,34 @@ async function showDisk(signal) {
   }
 }
 
-const keptRow = ({ id, time, cause, relations, bytes }) => tableRow(KEPT_COLUMNS,
-  [String(id), time && timeText(Math.floor(parseTime(time) / SECOND) * SECOND), cause, clip(relations, 200), size(Number(bytes))]);
+// The list joins unquoted names. A dropped database is not among the known ones, and has the form "name.*".
+function splitRelation(text, databases) {
+  const database = text.endsWith('.*') ? text.slice(0, -2)
+    : databases.filter(name => text.startsWith(`${name}.`)).sort().at(-1) ?? text.split('.')[0];
+  return { database, name: text.slice(database.length + 1) };
+}
+
+function dryRuns({ id, cause, relations }, databases) {
+  const changed = (relations ?? '').split(/, (?=[^,]*\.)/).filter(Boolean).map(text => splitRelation(text, databases));
+  const kind = cause === 'recompute' ? 'MATERIALIZED VIEW' : 'TABLE';
+  const objects = changed.length === 1 && changed[0].name !== '*'
+    ? [`${kind} ${quoteName(changed[0].database)}.${quoteName(changed[0].name)}`]
+    : [...new Set(changed.map(each => `DATABASE ${quoteName(each.database)}`))];
+  return (objects.length > 0 ? objects : ['TABLE name']).map(object => `RESTORE ${object} FROM CHECKPOINT ${id} DRY RUN;`).join('\n');
+}
+
+const keptRow = (kept, databases) => tableRow(KEPT_COLUMNS, [String(kept.id),
+  kept.time && timeText(Math.floor(parseTime(kept.time) / SECOND) * SECOND),
+  kept.cause, clip(kept.relations, 200), size(Number(kept.bytes)), codeBlock(dryRuns(kept, databases))]);
 
 // Only on request, because it needs an admin, and the node logs each refusal.
 async function showKept(signal) {
   fill(byId('kept'), loading('Loading checkpoints…'));
   try {
     const kept = (await readRecords('SHOW CHECKPOINTS', { signal })).reverse();
+    const databases = (await loadDatabases(signal)).map(each => each.name);
     fill(byId('kept'), kept.length === 0 ? element('p.muted', 'This node keeps no checkpoint.')
-      : [table('Kept checkpoints', KEPT_COLUMNS, kept.map(keptRow)), codeBlock(`RESTORE TABLE name FROM CHECKPOINT ${kept[0].id}`)]);
+      : table('Kept checkpoints', KEPT_COLUMNS, kept.map(each => keptRow(each, databases))));
   } catch (error) {
     if (!isAbort(error)) {
       fill(byId('kept'), failure('The checkpoints could not be listed', error));
