@@ -115,7 +115,7 @@ enum err_code table_control_read(struct bytes body, struct table_control *out, s
         wire_to_bytes(PB_TABLE_CONTROL_ADDED, &out->added),
     };
     bool good = WIRE_READ_STRICT(body, fields) && action >= CONTROL_RESERVE_TABLE_IDS &&
-                action <= CONTROL_DOUBT_CONSTRAINTS;
+                action <= CONTROL_ANNOUNCE_IMPORT;
     if (good) {
         out->action = (enum control_action)action;
     }

@@ -42,6 +42,7 @@ enum control_action {
     CONTROL_REOPEN,
     CONTROL_BEGIN_FILLING,
     CONTROL_DOUBT_CONSTRAINTS,
+    CONTROL_ANNOUNCE_IMPORT, /* changes nothing, but causes a kept checkpoint; cluster version 6 */
 };
 
 struct table_control {

@@ -259,6 +259,7 @@ static enum err_code run(struct import *m, struct err *e)
         .method = m->json.given != NULL ? IMPORT_WRITE_JSON_WITH_OPTIONS : IMPORT_WRITE_JSON};
     if (import_text_open(&m->text, cli_argument(m->cli, 0), e) != ERR_OK ||
         check_format(m, e) != ERR_OK || check_table(m, e) != ERR_OK ||
+        import_announce(m->cli, m->table.database, m->table.table, e) != ERR_OK ||
         import_sender_open(&options, &m->sender, e) != ERR_OK ||
         import_rejects_open(&m->report.rejects, flag_text(flags, "rejects"),
                             flag_uint(flags, "max-rejects"), m->cli->err, e) != ERR_OK) {

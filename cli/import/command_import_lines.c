@@ -175,6 +175,9 @@ static enum err_code store_lines(struct import *m, struct bytes lines, struct er
     if (target.first && target.retention_ms > 0) {
         code = create_target(m, &target, e);
     }
+    if (code == ERR_OK && target.first) {
+        code = import_announce(m->cli, target.database, "", e);
+    }
     return code == ERR_OK ? send_lines(m, target.database, lines, e) : code;
 }
 

@@ -441,6 +441,9 @@ static enum err_code send_rows(struct import *m, struct err *e)
         .patience_ms = flag_is_set(flags, "timeout") ? m->cli->timeout_ms : IMPORT_PATIENCE_MS,
     };
     enum err_code code = import_sender_open(&options, &m->sender, e);
+    if (code == ERR_OK) {
+        code = import_announce(m->cli, m->name->database, m->name->table, e);
+    }
     if (code != ERR_OK) {
         return code;
     }

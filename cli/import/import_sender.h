@@ -37,6 +37,11 @@ struct import_sender_options {
 
 struct import_sender;
 
+/* Lets the nodes keep a checkpoint before the first write. An empty 'table' stands for all. Fails
+ * only if no node answers. */
+MUST_CHECK enum err_code import_announce(struct cli *cli, const char *database, const char *table,
+                                         struct err *e);
+
 /* Returns ERR_UNAVAILABLE or ERR_DEADLINE if no node could open a write session. */
 MUST_CHECK enum err_code import_sender_open(const struct import_sender_options *options,
                                             struct import_sender **out, struct err *e);

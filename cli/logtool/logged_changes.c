@@ -340,7 +340,8 @@ static void visit_control(struct visit *v, struct bytes body)
                                         [CONTROL_CLOSE] = "close",
                                         [CONTROL_REOPEN] = "reopen",
                                         [CONTROL_BEGIN_FILLING] = "begin_filling",
-                                        [CONTROL_DOUBT_CONSTRAINTS] = "doubt_constraints"};
+                                        [CONTROL_DOUBT_CONSTRAINTS] = "doubt_constraints",
+                                        [CONTROL_ANNOUNCE_IMPORT] = "announce_import"};
     struct table_control k;
     if (table_control_read(body, &k, NULL) != ERR_OK) {
         return;

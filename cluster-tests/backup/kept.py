@@ -3,6 +3,7 @@
 
 import pathlib
 import signal
+import tempfile
 import unittest
 
 import psycopg
@@ -22,9 +23,11 @@ def insertion(name, count):
 
 
 class Case(unittest.TestCase):
+    login = {}
+
     def sql(self, *statements, node=0):
         self.notices = []
-        with psycopg.connect(self.nodes.dsn(node), autocommit=True) as connection:
+        with psycopg.connect(self.nodes.dsn(node), autocommit=True, **self.login) as connection:
             connection.add_notice_handler(lambda n: self.notices.append(n.message_primary))
             for statement in statements:
                 cursor = connection.execute(statement)
@@ -35,6 +38,9 @@ class Case(unittest.TestCase):
 
     def causes(self, node=0):
         return [row[2:4] for row in self.sql("SHOW CHECKPOINTS", node=node)]
+
+    def expect_notice(self, pattern):
+        self.assertRegex("\n".join(self.notices), pattern)
 
     def kept_size(self, node=0):
         return self.sql("SELECT bytes FROM pg_stat_disk WHERE kind = 'kept checkpoints'",
@@ -73,6 +79,83 @@ class Standalone(Case):
                                           f"SELECT count(*) FROM old{i} WHERE v > 0"), [(count,)])
         self.sql("SELECT pg_create_restore_point('p')")
         self.assertEqual(self.causes()[-1], ('restore point "p"', ""))
+
+    def test_a_large_share_of_the_live_rows_gets_a_checkpoint(self):
+        for i, definition in enumerate((SERIES, ORDINARY, HYPER)):
+            self.create(f"t{i}", 3000, definition)
+            self.sql(f"DELETE FROM t{i} WHERE w > 100", f"DELETE FROM t{i} WHERE w > 80")
+            self.expect_cause("delete", f"t{i}")
+            self.sql(f"DELETE FROM t{i} WHERE w > 60", f"RESTORE TABLE t{i}")
+            self.expect_notice(rf'to undo: delete \("t{i}"\) at 2\d+-.*, about 20 rows')
+            self.assertEqual(self.sql(f"SELECT count(*) FROM t{i}"), [(80,)])
+
+    def test_a_later_change_without_a_checkpoint_is_reported_after_a_restart(self):
+        self.create("t", 100)
+        self.create("other", 100)
+        self.sql("DELETE FROM t WHERE w = 4", "DELETE FROM t WHERE k = 1",
+                 "DELETE FROM other WHERE w = 2", "RESTORE TABLE t")
+        self.assertNotIn("later", str(self.notices))
+        self.sql("DELETE FROM t WHERE w IN (2, 3)", "CHECKPOINT")
+        self.nodes.stop(0, signal.SIGKILL)
+        self.nodes.start_all()
+        self.sql("RESTORE TABLE t")
+        self.expect_notice("later change has no checkpoint: delete .* 2 rows.* come back too")
+
+    def test_each_table_of_many_drops_comes_back_or_is_named(self):
+        names = [f"t{i}" for i in range(14)]
+        for name in names:
+            self.create(name, 3)
+        back = self.sql(*(f"DROP TABLE {name}" for name in names), "RESTORE DATABASE defaultdb")
+        told = str([text for text in self.notices if "do not come back" in text])
+        missing = [name for name in names if f'"{name}"' in told]
+        self.assertCountEqual(missing + [row[0] for row in back], names)
+        for name in missing:
+            self.assertEqual(self.sql(f"RESTORE TABLE {name}")[0][2], 3)
+
+    def test_a_drop_is_preferred_to_the_keep_of_an_empty_namesake(self):
+        self.create("t", 9)
+        self.assertEqual(self.sql("DROP TABLE t", f"CREATE TABLE t {SERIES}",
+                                  "ALTER TABLE t KEEP ROWS FOR 9d, 1h FOR 1y", "RESTORE TABLE t",
+                                  "SELECT count(*) FROM t"), [(9,)])
+
+    def test_an_import_over_rows_keeps_their_values(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        time = "2020-01-01T00:00:00Z"
+
+        def load(name, text, *flags):
+            (folder / name).write_text(text)
+            self.nodes.run("import", str(folder / name), *flags)
+
+        def post(path, text):
+            web.post(self.nodes.https[0], f"/api/v1/{path}db=defaultdb&table=t", text).check()
+
+        self.sql("CREATE TABLE t (time timestamptz, v float8) TAGS (k text NOT NULL)"
+                 " PRIMARY TAGS (k)")
+        table = "--table=defaultdb.t"
+        load("a.csv", f"time,k,v\n{time},a,0\n", table)
+        self.assertEqual(self.causes(), [])
+        self.nodes.run("export", "defaultdb.t", str(folder / "export"))
+        for i, overwrite in enumerate([
+                lambda: load("a.csv", f"time,k,v\n{time},a,1\n", table),
+                lambda: load("a.json", f'{{"time":"{time}","k":"a","v":2}}', table,
+                             "--time-column=time"),
+                lambda: load("a.txt", "t,k=a v=3 1577836800000000000\n", "--lines=defaultdb"),
+                lambda: post("csv?", f"time,k,v\n{time},a,4\n"),
+                lambda: post("json?progress=true&time=time&", f'{{"time":"{time}","k":"a","v":5}}'),
+                lambda: self.nodes.run("import", str(folder / "export"), table)]):
+            overwrite()
+            self.assertEqual(self.sql(f"RESTORE TABLE t AS old{i}",
+                                      f"SELECT o.v, t.v FROM old{i} o, t"), [(i, (i + 1) % 6)])
+        self.sql("DELETE FROM t", "INSERT INTO t VALUES (now(), 1, 'b')")
+        load("a.csv", f"time,k,v\n{time},c,0\n", table)
+        self.assertEqual(self.sql("RESTORE TABLE t")[0][2], 1)
+        self.expect_notice(r"later change needs FROM CHECKPOINT \d+: import")
+
+    def test_the_copied_history_of_a_rewrite_needs_no_quota(self):
+        self.create_history()
+        self.assertEqual(self.sql("ALTER DATABASE defaultdb SET max_series = 2",
+                                  "ALTER TABLE t ALTER v TYPE int8",
+                                  "SELECT sum(v) FROM t WHERE ts > '-infinity'"), [(3,)])
 
     def create_history(self):
         self.sql("CREATE TABLE t (ts timestamptz, k int, g int TAG, v int, PRIMARY KEY (ts, k))",
@@ -157,6 +240,17 @@ class Cluster(Case):
     def restart(self, node):
         self.nodes.start(node)
         self.nodes.wait("a healthy cluster", self.nodes.healthy)
+
+    def test_every_node_names_the_user_of_a_change(self):
+        self.nodes = self.enterContext(SqlCluster(PROGRAMS, 3, FLAGS))
+        follower = self.nodes.followers()[0]
+        self.create("t", 9)
+        self.sql("CREATE USER ada SUPERUSER PASSWORD 'long enough'", node=follower)
+        self.login = {"user": "ada", "password": "long enough"}
+        self.sql("DROP TABLE t", node=follower)
+        for node in range(3):
+            self.sql("RESTORE TABLE t", node=node)
+            self.expect_notice('to undo: drop .* by user "ada", about 9 rows')
 
     def test_voters_keep_the_list_across_a_snapshot_until_an_erasure(self):
         self.nodes = self.enterContext(

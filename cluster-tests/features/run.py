@@ -16,6 +16,7 @@ OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows
 # What may differ in a paired run: times, ids, and the count of rows that will expire, which
 # leaves cold rows unread.
 VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
+                      r"|(?<=CHECKPOINT )\d+|, about \d+ rows?"
                       r"|(?<=older than )\d\w*|^[\w ]+(?= of .* will expire)")
 LOST_BUCKETS = ". This affects "  # the rest of such a warning leaves cold buckets uncounted
 

@@ -181,6 +181,7 @@ class Judge:
         names = [name for name, _ in pairs]
         if re.search(r'_key\d*" already exists', " ".join([error, *self.reply.warnings])):
             raise Astray("a renamed table has the name of the key, and the model has no such names")
+        self.explain_choice()
         if not pairs and error.startswith(NO_RELATION):
             return
         for name, source in pairs:
@@ -309,6 +310,23 @@ class Judge:
             if outcome.added and getattr(summary, "has_offset", False):
                 run.told([summary_name], "start_offset")
 
+    def explain_choice(self):
+        """A warning of a later change, or of an earlier drop, needs one in the journal."""
+        run = self.run
+        for entry in run.journal[self.position + 1:]:
+            for name, table in entry.before.tables.items():
+                if table != entry.after.tables.get(name) or name == getattr(
+                        entry.step, "table", name):
+                    run.told([name, self.live.find(table.lineage)[0], *table.views, run.name],
+                             "^a later change")
+        for entry in run.journal[:self.position]:
+            before, after = ({name for key, table in db.tables.items()
+                              for name in (key, *table.views)}
+                             for db in (entry.before, entry.after))
+            gone = {name for name, table in entry.before.tables.items()
+                    if not entry.after.find(table.lineage)[0]}
+            run.told(gone | before - after, "dropped before the checkpoint")
+
     def judge_choice(self, name, source, table, facts):
         """Without FROM, the user means the last loss."""
         present = {row.id for row in contents(table)}
@@ -318,7 +336,9 @@ class Judge:
             return not isinstance(entry.step, Write) and any(
                 row.id not in kept for row in contents(before))
         later = [change for change in self.changes_since(name, source, 1) if is_lasting(*change)]
-        if later and not self.run.told([name], "later"):
+        names = [name, self.run.name, *(entry.before.find(before.lineage)[0]
+                                        for entry, before, _ in later)]
+        if later and not self.run.told(names, "later"):
             self.run.report("a later loss is not reported", f"{later[-1][0].step}", *facts)
         earlier = list(changes_of(self.run.journal[:self.position], name, []))
         if self.statement.table and not contents(source) and any(

@@ -46,6 +46,7 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "WriteRows": (POWER, WRITER, "OK"),
     "WriteJson": (POWER, WRITER, "OK"),
     "WriteJsonWithOptions": (POWER, WRITER, "OK"),
+    "AnnounceImport": (POWER, WRITER, "OK"),
     "Delete": ({**POWER, "has_until": True, "until": 0}, WRITER, "OK"),
     "SetTags": ({**POWER, "values": [{"tag": "site", "value": b"x"}]}, WRITER, "OK"),
     "Scan": (POWER, READER, "OK"),

@@ -29,6 +29,7 @@ static const struct request_rule rules[] = {
      .changes = true,
      .batch = true},
     {DATA("OpenSession"), .need = NEED_LOGIN, .changes = true},
+    {DATA("AnnounceImport"), ON_TABLE(ACCESS_INSERT, ANNOUNCE_IMPORT_REQUEST), .changes = true},
     {DATA("Delete"), ON_TABLE(ACCESS_DELETE, DELETE_REQUEST), .changes = true},
     {DATA("SetTags"), ON_TABLE(ACCESS_UPDATE, SET_TAGS_REQUEST), .changes = true},
 

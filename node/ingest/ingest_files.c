@@ -6,6 +6,7 @@
 #include "ingest/lines/line_source.h"
 #include "ingest/preview/file_preview.h"
 #include "node/ingest/ingest.h"
+#include "node/member/kept/member_kept.h"
 #include "rpc/http_stream.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog.h"
@@ -216,6 +217,9 @@ void ingest_csv_post(struct http_request *http, struct bytes body, void *service
     u->io = s->io;
     u->stream = http_stream_open(http, "application/x-ndjson");
     u->shows_progress = strcmp(ingest_parameter(http, "progress"), "true") == 0;
+    const struct command_object target = {.database = bytes_str(u->request.database),
+                                          .table = bytes_str(u->request.table)};
+    member_kept_announce_upload(s->member, target, http_request_pass(http)->actor);
     ingest_start(s, &(struct ingest_request){.protocol = &protocol,
                                              .http = http,
                                              .text = body,

@@ -8,6 +8,7 @@
 #include "base/text/json_text.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/json_points.h"
+#include "node/member/kept/member_kept.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "rpc/http_pairs.h"
@@ -279,6 +280,10 @@ static enum err_code start(struct service *s, struct json_call *j, struct ingest
     r.is_repeated = j->request.is_repeated;
     r.group_count = j->request.document_count;
     r.group_shift = JSON_DOCUMENT_SHIFT;
+    if (j->stream != NULL) { /* only the upload of a file asks for progress */
+        const struct command_object target = {.database = r.database, .table = j->request.table};
+        member_kept_announce_upload(s->member, target, http_request_pass(r.http)->actor);
+    }
     ingest_start(s, &r);
     return ERR_OK;
 }

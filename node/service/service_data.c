@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* tidemark.v1.Data: OpenSession, and the requests that change rows (Write, Delete and
- * SetTags). The bytes of those requests go into the log unchanged. */
+/* tidemark.v1.Data: OpenSession, AnnounceImport, and the requests that change rows (Write, Delete
+ * and SetTags). The bytes of those requests go into the log unchanged. */
+#include "node/member/kept/member_kept.h"
 #include "node/member/member_settings.h"
 #include "node/service/service_account.h"
 #include "node/service/service_internal.h"
@@ -172,9 +173,36 @@ static void on_open(struct grpc_call *grpc, struct bytes message, void *context)
     buf_deinit(&body);
 }
 
+static void done_announce(struct member_request *r, const struct member_reply *reply)
+{
+    struct call *c = (struct call *)r;
+    call_answered(c);
+    if (reply->code != ERR_OK) {
+        call_fail(c, reply->code, reply->text, reply->leader);
+    } else {
+        call_reply(c, bytes_str(""));
+    }
+}
+
+static void on_announce(struct grpc_call *grpc, struct bytes message, void *context)
+{
+    struct service *s = context;
+    struct command_object target = command_read_object(message, PB_ANNOUNCE_IMPORT_REQUEST_DATABASE,
+                                                       PB_ANNOUNCE_IMPORT_REQUEST_TABLE);
+    if (target.bad) {
+        grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
+        return;
+    }
+    struct call *c = call_begin_plain(s, grpc, done_announce);
+    if (!member_kept_announce_import(s->member, target, &c->request)) {
+        done_announce(&c->request, &(struct member_reply){.code = ERR_OK});
+    }
+}
+
 const struct service_method service_data_methods[] = {
     {"/tidemark.v1.Data/Write", .serve_variant = change_rows, .variant = COMMAND_WRITE},
     {"/tidemark.v1.Data/OpenSession", .serve = on_open},
+    {"/tidemark.v1.Data/AnnounceImport", .serve = on_announce},
     {"/tidemark.v1.Data/Delete", .serve_variant = change_rows, .variant = COMMAND_DELETE},
     {"/tidemark.v1.Data/SetTags", .serve_variant = change_rows, .variant = COMMAND_SET_TAGS},
     {0},

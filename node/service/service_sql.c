@@ -125,7 +125,8 @@ void service_sessions_asked(struct service *s, struct bytes request, struct buf 
     } else if (request.size > 0 && request.data[0] == SQL_ACTIVITY_ALERTS) {
         alerting_respond(s->alerting, request, response);
     } else if (request.size > 0 && request.data[0] == SQL_ACTIVITY_KEPT) {
-        kept_list_encode(member_kept_list(s->member), response);
+        kept_list_encode(member_kept_list(s->member), member_status(s->member).cluster_version,
+                         response);
     } else if (s->sql != NULL) {
         sql_server_respond(s->sql, request, response);
     }

@@ -17,6 +17,7 @@
 #include "node/member/kept/member_kept.h"
 #include "node/member/member_recover.h"
 #include "node/member/tier/member_tier.h"
+#include "proto/cluster_version.h"
 #include "sql/session/sql_figures.h"
 #include "wal/wal_segment.h"
 
@@ -203,7 +204,7 @@ static void read_kept(struct member *m, void *figures)
     struct sql_kept_figures *f = figures;
     const struct kept_list *list = member_kept_list(m);
     if (f->list != NULL) {
-        kept_list_encode(list, f->list);
+        kept_list_encode(list, CLUSTER_VERSION_MAX, f->list);
     }
     f->count = list->count;
     f->size = member_kept_size(m);

@@ -4,6 +4,7 @@
 #include "tsdb/apply/definitions.h"
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "tsdb/access/access_change.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/references.h"
@@ -191,6 +192,12 @@ enum err_code definitions_control(struct tsdb *db, struct bytes body, struct tsd
     enum err_code code = table_control_read(body, &k, e);
     if (code != ERR_OK || k.action == CONTROL_DRAW || k.action == CONTROL_SET_COUNTER) {
         return code == ERR_OK ? change_counter(db, &k, result, e) : code;
+    }
+    if (k.action == CONTROL_ANNOUNCE_IMPORT) {
+        return tsdb_cluster_version(db) >= CLUSTER_VERSION_6
+                   ? ERR_OK
+                   : cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_6,
+                                            "this table control");
     }
     if (k.action == CONTROL_DOUBT_CONSTRAINTS) {
         result->rows = loss_recovery_apply(db, result->index);

@@ -8,9 +8,11 @@
 #include "base/crc32c.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 
 enum {
-    FORMAT = 1,
+    FORMAT_1 = 1,
+    FORMAT_2 = 2,
     CRC_SIZE = 4,
     RECURRING_COUNT = 4, /* more checkpoints with the same causes come from a recurring job */
 };
@@ -32,6 +34,7 @@ const char *kept_kind_text(enum kept_kind kind)
         [KEPT_RESTORE_POINT] = "restore point",
         [KEPT_LATER_ROWS] = "rows after a shorter retention",
         [KEPT_SMALL_CHANGE] = "small change",
+        [KEPT_IMPORT] = "import",
     };
     CHECK(kind < KEPT_KIND_COUNT);
     return texts[kind];
@@ -50,7 +53,8 @@ struct kept_cause *kept_causes_find(const struct kept_causes *all, const struct 
     for (size_t i = 0; i < all->count; i++) {
         struct kept_cause *c = &all->items[i];
         if (c->kind == like->kind && c->relation_id == like->relation_id &&
-            strcmp(c->name, like->name) == 0 && strcmp(c->database, like->database) == 0) {
+            c->is_uncovered == like->is_uncovered && strcmp(c->name, like->name) == 0 &&
+            strcmp(c->database, like->database) == 0) {
             return c;
         }
     }
@@ -110,6 +114,7 @@ void kept_list_deinit(struct kept_list *l)
     for (size_t i = 0; i < l->count; i++) {
         kept_causes_deinit(&l->items[i].causes);
     }
+    kept_causes_deinit(&l->uncovered);
     mem_free(l->items);
     *l = (struct kept_list){0};
 }
@@ -146,12 +151,47 @@ struct kept_checkpoint *kept_list_put(struct kept_list *l, uint64_t index, uint6
     return &l->items[at];
 }
 
+bool kept_list_note(struct kept_list *l, const struct kept_cause *cause)
+{
+    if (l->count == 0 || cause->index <= l->items[0].index || cause->database[0] == '\0') {
+        return false;
+    }
+    struct kept_cause c = *cause;
+    c.is_uncovered = false;
+    struct kept_cause *like = kept_causes_find(&l->uncovered, &c);
+    if (like == NULL && l->uncovered.count >= KEPT_CAUSES_MAX - 1) {
+        c = (struct kept_cause){.kind = KEPT_SMALL_CHANGE, .index = c.index, .time_us = c.time_us};
+        like = kept_causes_find(&l->uncovered, &c);
+    }
+    if (like == NULL) {
+        kept_causes_add(&l->uncovered, &c);
+    } else if (like->index < c.index) {
+        *like = c;
+    }
+    return true;
+}
+
+static void forget_earlier_changes(struct kept_list *l)
+{
+    struct kept_causes *all = &l->uncovered;
+    for (size_t i = all->count; i-- > 0;) {
+        if (l->count == 0 || all->items[i].index <= l->items[0].index) {
+            all->items[i] = all->items[--all->count];
+        }
+    }
+}
+
 void kept_list_remove(struct kept_list *l, struct kept_checkpoint *k)
 {
     size_t at = (size_t)(k - l->items);
     CHECK(at < l->count);
-    kept_causes_deinit(&k->causes);
+    struct kept_causes causes = k->causes;
     memmove(k, k + 1, (--l->count - at) * sizeof *k);
+    forget_earlier_changes(l);
+    for (size_t i = 0; i < causes.count; i++) {
+        (void)kept_list_note(l, &causes.items[i]);
+    }
+    kept_causes_deinit(&causes);
 }
 
 bool kept_list_is_overfull(const struct kept_list *l)
@@ -224,25 +264,37 @@ static void encode_cause(const struct kept_cause *c, struct buf *out)
     buf_put_str(out, c->name);
 }
 
-void kept_list_encode(const struct kept_list *l, struct buf *out)
+static void encode_causes(const struct kept_causes *all, uint8_t format, struct buf *out)
+{
+    buf_put_varint(out, all->count);
+    for (size_t i = 0; i < all->count; i++) {
+        encode_cause(&all->items[i], out);
+        if (format == FORMAT_2) {
+            buf_put_str(out, all->items[i].user);
+        }
+    }
+}
+
+void kept_list_encode(const struct kept_list *l, uint32_t cluster_version, struct buf *out)
 {
     size_t start = out->size;
-    buf_put_u8(out, FORMAT);
+    uint8_t format = cluster_version >= CLUSTER_VERSION_6 ? FORMAT_2 : FORMAT_1;
+    buf_put_u8(out, format);
+    if (format == FORMAT_2) {
+        encode_causes(&l->uncovered, format, out);
+    }
     for (size_t i = 0; i < l->count; i++) {
         const struct kept_checkpoint *k = &l->items[i];
         buf_put_varint(out, k->index);
         buf_put_varint(out, k->time_us);
         buf_put_varint(out, k->age_ms);
         buf_put_varint(out, k->size);
-        buf_put_varint(out, k->causes.count);
-        for (size_t j = 0; j < k->causes.count; j++) {
-            encode_cause(&k->causes.items[j], out);
-        }
+        encode_causes(&k->causes, format, out);
     }
     buf_put_u32(out, crc32c(0, out->data + start, out->size - start));
 }
 
-static void decode_cause(struct cursor *in, struct kept_causes *all)
+static void decode_cause(struct cursor *in, uint8_t format, struct kept_causes *all)
 {
     uint8_t kind = cursor_u8(in);
     if (kind >= KEPT_KIND_COUNT) {
@@ -257,26 +309,38 @@ static void decode_cause(struct cursor *in, struct kept_causes *all)
     c.retention_ms = cursor_varint(in);
     cursor_str(in, c.database, sizeof c.database);
     cursor_str(in, c.name, sizeof c.name);
+    if (format == FORMAT_2) {
+        cursor_str(in, c.user, sizeof c.user);
+    }
     kept_causes_add(all, &c);
+}
+
+static void decode_causes(struct cursor *in, uint8_t format, struct kept_causes *all)
+{
+    for (uint64_t left = cursor_varint(in); left > 0 && !in->bad; left--) {
+        decode_cause(in, format, all);
+    }
 }
 
 bool kept_list_decode(struct bytes encoded, struct kept_list *out)
 {
     *out = (struct kept_list){0};
-    if (encoded.size <= CRC_SIZE || encoded.data[0] != FORMAT) {
+    uint8_t format = encoded.size > CRC_SIZE ? encoded.data[0] : 0;
+    if (format != FORMAT_1 && format != FORMAT_2) {
         return false;
     }
     size_t size = encoded.size - CRC_SIZE;
     struct cursor in = cursor_of(bytes_of(encoded.data + 1, size - 1));
     in.bad = bytes_get_u32(encoded.data + size) != crc32c(0, encoded.data, size);
+    if (format == FORMAT_2) {
+        decode_causes(&in, format, &out->uncovered);
+    }
     for (uint64_t index_before = 0; in.size > 0 && !in.bad;) {
         uint64_t index = cursor_varint(&in);
         struct kept_checkpoint *k = kept_list_put(out, index, cursor_varint(&in));
         k->age_ms = cursor_varint(&in);
         k->size = cursor_varint(&in);
-        for (uint64_t left = cursor_varint(&in); left > 0 && !in.bad; left--) {
-            decode_cause(&in, &k->causes);
-        }
+        decode_causes(&in, format, &k->causes);
         in.bad |= index <= index_before || kept_list_is_overfull(out);
         index_before = index;
     }

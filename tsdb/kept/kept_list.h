@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checkpoints that one node keeps for RESTORE, and why (decision 61). It is not replicated.
  *
- *   encoded:     format u8 | checkpoint ... | crc32c u32                 by ascending index
- *   checkpoint:  index, time_us, age_ms, size, number of causes: varints | cause ...
+ *   encoded:     format u8 | uncovered causes | checkpoint ... | crc32c u32   by ascending index
+ *   checkpoint:  index, time_us, age_ms, size: varints | causes
+ *   causes:      count varint | cause ...
  *   cause:       kind u8 | has_gap u8 | index, time_us, relation_id, row_count, retention_ms:
- *                varints | database str | name str
+ *                varints | database str | name str | user str
+ *
+ * Format 1, below cluster version 6, has no uncovered causes and no users.
  *
  * A zeroed struct is empty. One thread. */
 #ifndef TIDEMARK_TSDB_KEPT_KEPT_LIST_H
@@ -28,10 +31,11 @@ enum kept_kind {
     KEPT_RECOMPUTE,
     KEPT_RETENTION, /* shortened; the checkpoint has the old one */
     KEPT_EXPIRY,    /* the first after initial_start, a downtime or a clock jump */
-    /* The remaining kinds have no database, and name no relation. */
+    /* The next three kinds have no database, and name no relation. */
     KEPT_RESTORE_POINT, /* 'name' is that of the point */
     KEPT_LATER_ROWS,    /* has rows that arrived after a KEPT_RETENTION */
     KEPT_SMALL_CHANGE,
+    KEPT_IMPORT, /* names a table, or only a database; cluster version 6 */
     KEPT_KIND_COUNT
 };
 
@@ -46,6 +50,8 @@ struct kept_cause {
     uint64_t retention_ms; /* KEPT_RETENTION: the new one */
     char database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
     char name[LIMIT_SCHEMA_NAME_SIZE_MAX + 1];
+    char user[LIMIT_NAME_SIZE_MAX + 1]; /* of the last change; only its leader knows it */
+    bool is_uncovered; /* from kept_search.h: no checkpoint is kept for it; not stored */
 };
 
 struct kept_causes {
@@ -66,6 +72,9 @@ struct kept_list {
     struct kept_checkpoint *items; /* oldest first */
     size_t count;
     size_t capacity;
+    /* For each kind and relation, the last change that has no kept checkpoint. One without a
+     * database stands for all that did not fit. */
+    struct kept_causes uncovered;
 };
 
 const char *kept_kind_text(enum kept_kind kind);
@@ -84,14 +93,27 @@ void kept_list_deinit(struct kept_list *l);
 struct kept_checkpoint *kept_list_find(const struct kept_list *l, uint64_t index); /* or NULL */
 /* Finds or adds a checkpoint. The result is valid until the list changes. */
 struct kept_checkpoint *kept_list_put(struct kept_list *l, uint64_t index, uint64_t time_us);
+/* Records a change without a kept checkpoint. False: no checkpoint precedes it, so it is ignored. */
+bool kept_list_note(struct kept_list *l, const struct kept_cause *cause);
+/* The causes of 'k' become uncovered. */
 void kept_list_remove(struct kept_list *l, struct kept_checkpoint *k);
 bool kept_list_is_overfull(const struct kept_list *l);
 /* Returns the indexes of all checkpoints, the most valuable first. The caller frees them. Those of
  * a recurring job come last. Otherwise more rows come first, and then newer checkpoints. */
 uint64_t *kept_list_rank(const struct kept_list *l);
 
-void kept_list_encode(const struct kept_list *l, struct buf *out);
+void kept_list_encode(const struct kept_list *l, uint32_t cluster_version, struct buf *out);
 /* Returns false, and an empty list, if the bytes are malformed. */
 bool kept_list_decode(struct bytes encoded, struct kept_list *out);
+
+/* --- kept_share.c: which changes are small --- */
+
+struct tsdb_view;
+
+enum { KEPT_SMALL_ROWS_MAX = 1000, KEPT_SHARE_ROWS_MIN = 8 };
+
+/* Whether a transaction updates or deletes at least KEPT_SHARE_ROWS_MIN rows of a table, and a
+ * quarter of those in 'v'. It reads rows, so the session asks, and puts the answer into the stamp. */
+bool kept_share_is_large(struct tsdb_view *v, struct bytes steps);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "proto/archive_event.h"
 #include "proto/cluster_version.h"
+#include "proto/table_steps.h"
 #include "proto/wire_message.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/table_role.h"
@@ -29,11 +30,9 @@ struct search {
     struct kept_causes *out;
 };
 
-/* Whether the checkpoint before the command has the table, and users can see it. */
-static bool is_protected(const struct search *s, const struct table *t)
+static bool is_in_checkpoint(const struct search *s, const struct table *t)
 {
-    return table_is_among(t, TABLES_KEPT) &&
-           (s->index == 0 || t->index_created <= s->checkpoint_index || t->declared.origin_id != 0);
+    return s->index == 0 || t->index_created <= s->checkpoint_index || t->declared.origin_id != 0;
 }
 
 static const struct table *find_table(const struct search *s, const struct logged_effect *x)
@@ -43,7 +42,8 @@ static const struct table *find_table(const struct search *s, const struct logge
         t = logged_effect_table(x, s->after);
         t = t != NULL ? catalog_relation(s->before->catalog, table_relation_id(t)) : NULL;
     }
-    return t != NULL && is_protected(s, t) && series_set_total(t->series) > 0 ? t : NULL;
+    return t != NULL && table_is_among(t, TABLES_KEPT) && series_set_total(t->series) > 0 ? t
+                                                                                          : NULL;
 }
 
 static uint64_t estimate(struct search *s, const struct table *t, int64_t first, int64_t last)
@@ -69,30 +69,46 @@ static const struct table *owner_of(const struct search *s, const struct table *
     return source != NULL ? source : t;
 }
 
-static void add(struct search *s, enum kept_kind kind, const struct table *t, uint64_t row_count)
+static struct kept_cause named_cause(const struct search *s, enum kept_kind kind,
+                                     const struct table *t, uint64_t row_count)
 {
     struct kept_cause c = cause_of(s, kind);
+    c.is_uncovered = !is_in_checkpoint(s, t);
     t = owner_of(s, t);
     c.row_count = row_count;
     memcpy(c.database, t->database, sizeof c.database);
     if (kind != KEPT_DROP_DATABASE) {
-        c.relation_id = table_relation_id(t);
+        /* Without ids, the scratch tables of one name take one entry. */
+        c.relation_id = c.is_uncovered ? 0 : table_relation_id(t);
         memcpy(c.name, t->name, sizeof c.name);
     }
+    return c;
+}
+
+static void add(struct search *s, enum kept_kind kind, const struct table *t, uint64_t row_count)
+{
+    struct kept_cause c = named_cause(s, kind, t, row_count);
+    if (c.is_uncovered && series_set_total(t->series) == 0) {
+        return;
+    }
+    t = owner_of(s, t);
     if (kind == KEPT_RETENTION) {
         const struct table *now = catalog_relation(s->after, c.relation_id);
         c.retention_ms = now != NULL ? now->retention_ms : 0;
     }
     const struct kept_cause *like = kept_causes_find(s->out, &c);
     bool is_known = like != NULL && like->index == s->index && kind != KEPT_DROP_DATABASE;
-    c.has_gap = s->index > s->checkpoint_index + 1 && !is_known &&
+    c.has_gap = s->index > s->checkpoint_index + 1 && !is_known && !c.is_uncovered &&
                 kept_rows_are_newer(s->before, t, s->index);
     kept_causes_add(s->out, &c);
 }
 
+/* The count is 0 only for a relation without series. */
 static void add_whole(struct search *s, enum kept_kind kind, const struct table *t)
 {
-    add(s, kind, t, estimate(s, t, INT64_MIN, INT64_MAX));
+    uint64_t count = is_in_checkpoint(s, t) ? estimate(s, t, INT64_MIN, INT64_MAX)
+                                            : kept_rows_in_memory(s->before, t);
+    add(s, kind, t, count == 0 && series_set_total(t->series) > 0 ? 1 : count);
 }
 
 /* --- definitions --- */
@@ -149,7 +165,7 @@ static bool has_shorter_retention(const struct table *t, const struct table *now
 static void compare_table(struct search *s, const struct table *t)
 {
     const struct table *now = catalog_relation(s->after, table_relation_id(t));
-    if (now == t || !is_protected(s, t)) {
+    if (now == t || !table_is_among(t, TABLES_KEPT)) {
         return;
     }
     const struct table *owner = owner_of(s, t);
@@ -241,18 +257,30 @@ static struct damage damage_of(const struct logged_effect *x)
     return (struct damage){.extent = DAMAGE_NONE};
 }
 
-static void search_edits(struct search *s, const struct command *command, bool is_small)
+static void add_small(struct search *s, struct damage d, const struct table *t,
+                      const struct stamp *stamp)
+{
+    if (is_in_checkpoint(s, t)) {
+        const struct kept_cause small = cause_of(s, KEPT_SMALL_CHANGE);
+        kept_causes_add(s->out, &small);
+    }
+    if (!stamp->is_later_batch) {
+        struct kept_cause c = named_cause(s, d.kind, t, d.count);
+        c.is_uncovered = true;
+        kept_causes_add(s->out, &c);
+    }
+}
+
+static void search_edits(struct search *s, const struct command *command, const struct stamp *stamp,
+                         bool is_small)
 {
     struct effect_reader r = effect_reader_of(command, NULL);
     for (struct logged_effect x; effect_reader_next(&r, &x);) {
         struct damage d = damage_of(&x);
         const struct table *t = d.extent == DAMAGE_EDITS && d.count > 0 ? find_table(s, &x) : NULL;
         if (t != NULL && is_small) {
-            const struct kept_cause small = cause_of(s, KEPT_SMALL_CHANGE);
-            kept_causes_add(s->out, &small);
-            return;
-        }
-        if (t != NULL) {
+            add_small(s, d, t, stamp);
+        } else if (t != NULL) {
             add(s, d.kind, t, d.count);
         }
     }
@@ -276,7 +304,7 @@ static void search_effects(struct search *s, const struct command *command)
     }
     bool is_small = stamp.is_later_batch || (!stamp.is_wide && edit_count <= KEPT_SMALL_ROWS_MAX);
     if (edit_count > 0 && (!is_small || s->index != 0)) {
-        search_edits(s, command, is_small);
+        search_edits(s, command, &stamp, is_small);
     }
 }
 
@@ -306,7 +334,7 @@ static void search_expiry(struct search *s, struct bytes body)
     for (size_t i = 0; i < catalog_table_count(c); i++) {
         const struct table *t = catalog_table(c, i);
         const struct table *stored = catalog_stored_table(c, i);
-        if (t->retention_ms == 0 || !is_protected(s, t)) {
+        if (t->retention_ms == 0 || !table_is_among(t, TABLES_KEPT)) {
             continue;
         }
         int64_t floor = s->index != 0 ? catalog_table(s->after, i)->time_floor
@@ -319,20 +347,56 @@ static void search_expiry(struct search *s, struct bytes body)
 
 /* --- commands --- */
 
+static bool has_newer_rows(const struct search *s)
+{
+    return s->index > s->checkpoint_index + 1 && memory_row_count(s->before->active) > 0;
+}
+
 static void search_point(struct search *s, struct bytes body)
 {
     struct archive_event event;
     if (archive_event_read(body, &event, NULL) == ERR_OK && event.kind == ARCHIVE_POINT) {
         struct kept_cause c = cause_of(s, KEPT_RESTORE_POINT);
         memcpy(c.name, event.text.data, event.text.size);
-        c.has_gap = s->index > s->checkpoint_index + 1 && memory_row_count(s->before->active) > 0;
+        c.has_gap = has_newer_rows(s);
         c.row_count = KEPT_SMALL_ROWS_MAX + 1; /* it outranks the changes of small tables */
         kept_causes_add(s->out, &c);
     }
 }
 
+/* An import may replace nothing, so it counts no rows, and its checkpoint is the first to go. */
+static void search_import(struct search *s, struct bytes body)
+{
+    const struct catalog *catalog = s->before->catalog;
+    struct table_control k;
+    if (table_control_read(body, &k, NULL) != ERR_OK || k.action != CONTROL_ANNOUNCE_IMPORT ||
+        catalog_cluster_version(catalog) < CLUSTER_VERSION_6) {
+        return;
+    }
+    struct table_range range = catalog_tables_of(catalog, k.database);
+    for (size_t i = range.first; i < range.end; i++) {
+        const struct table *t = catalog_table(catalog, i);
+        if (!table_is_among(t, TABLES_KEPT) || series_set_total(t->series) == 0) {
+            continue;
+        }
+        if (bytes_equal(k.table, bytes_str(t->name))) {
+            add(s, KEPT_IMPORT, t, 0);
+        } else if (k.table.size == 0 && is_in_checkpoint(s, t)) {
+            struct kept_cause c = cause_of(s, KEPT_IMPORT);
+            memcpy(c.database, t->database, sizeof c.database);
+            c.has_gap = has_newer_rows(s);
+            kept_causes_add(s->out, &c);
+            return;
+        }
+    }
+}
+
 static void search_command(struct search *s, const struct command *command)
 {
+    if (command->kind == COMMAND_TABLE_CONTROL) {
+        search_import(s, command->body);
+        return;
+    }
     if (command->kind == COMMAND_EXPIRE) {
         search_expiry(s, command->body);
         return;
@@ -357,7 +421,7 @@ static struct version *pin_for(struct tsdb *db, enum command_kind kind)
     enum effect_kind effect = effect_kind_of_command(kind);
     bool may_damage = effect != EFFECT_NONE && effect != EFFECT_INSERT && effect != EFFECT_REFRESH;
     bool may_lose = may_damage || may_lose_definitions(kind) || kind == COMMAND_ARCHIVE ||
-                    command_has(kind, COMMAND_MAY_EMPTY_SERIES);
+                    kind == COMMAND_TABLE_CONTROL || command_has(kind, COMMAND_MAY_EMPTY_SERIES);
     if (!may_lose || tsdb_cluster_version(db) < CLUSTER_VERSION_5) {
         return NULL;
     }

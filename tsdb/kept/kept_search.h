@@ -13,15 +13,14 @@
 struct tsdb;
 struct version;
 
-enum { KEPT_SMALL_ROWS_MAX = 1000 };
-
 /* Adds the causes that the command would have in the applied state, except small changes. Any
  * thread. */
 void kept_search_predict(struct tsdb *db, const struct command *command, struct kept_causes *out);
 
 /* --- on the apply lane --- */
 
-/* Makes tsdb_apply() add the causes of its commands to 'out', until that is set to NULL. */
+/* Makes tsdb_apply() add the causes of its commands to 'out', until that is set to NULL. Small
+ * changes, and those of tables that the last checkpoint lacks, are marked as uncovered. */
 void kept_search_collect(struct tsdb *db, struct kept_causes *out);
 /* These two enclose the applying of a command. The second takes the result of the first. */
 struct version *kept_search_begin(struct tsdb *db, const struct command *command);

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "tsdb/kept/kept_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -16,7 +17,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (kept_list_decode(buf_bytes(&file), &l)) {
         mem_free(kept_list_rank(&l));
         buf_reset(&file);
-        kept_list_encode(&l, &file);
+        kept_list_encode(&l, CLUSTER_VERSION_MAX, &file);
         kept_list_deinit(&l);
         bool is_read_again = kept_list_decode(buf_bytes(&file), &l);
         CHECK(is_read_again);

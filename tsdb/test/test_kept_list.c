@@ -2,6 +2,7 @@
 #include "tsdb/kept/kept_list.h"
 
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "testkit/test.h"
 
 static void add(struct kept_list *l, uint64_t index, char name, uint64_t row_count)
@@ -18,7 +19,7 @@ TEST(kept_list, a_list_is_decoded_unless_a_bit_has_flipped)
     add(&l, 9, 'a', 1);
     add(&l, 3, 'b', 2);
     add(&l, 3, 'b', 4);
-    kept_list_encode(&l, &file);
+    kept_list_encode(&l, CLUSTER_VERSION_5, &file);
     kept_list_deinit(&l);
     REQUIRE(kept_list_decode(buf_bytes(&file), &l));
     REQUIRE(l.count == 2);
@@ -58,4 +59,38 @@ TEST(kept_list, too_many_causes_leave_out_the_smallest)
     EXPECT_UINT(all.count, KEPT_CAUSES_MAX);
     EXPECT(kept_causes_find(&all, &(struct kept_cause){.relation_id = 1}) == NULL);
     kept_causes_deinit(&all);
+}
+
+TEST(kept_list, a_released_checkpoint_leaves_its_changes_while_an_earlier_one_is_kept)
+{
+    struct kept_list l = {0};
+    struct buf file = {0};
+    const struct kept_cause drop = {.kind = KEPT_DROP, .index = 10, .database = "d", .user = "u"};
+    add(&l, 3, 'a', 1);
+    kept_causes_add(&kept_list_put(&l, 9, 5)->causes, &drop);
+    add(&l, 20, 'a', 1);
+    kept_list_remove(&l, &l.items[1]);
+    kept_list_encode(&l, CLUSTER_VERSION_6, &file);
+    kept_list_deinit(&l);
+    REQUIRE(kept_list_decode(buf_bytes(&file), &l));
+    REQUIRE(l.uncovered.count == 1);
+    EXPECT_STR(l.uncovered.items[0].user, "u");
+    kept_list_remove(&l, &l.items[0]);
+    EXPECT_UINT(l.uncovered.count, 0);
+    kept_list_deinit(&l);
+    buf_deinit(&file);
+}
+
+TEST(kept_list, uncovered_changes_that_do_not_fit_leave_a_mark)
+{
+    struct kept_list l = {0};
+    add(&l, 1, 'a', 1);
+    for (uint64_t id = 2; id <= 2000; id++) {
+        EXPECT(kept_list_note(
+            &l, &(struct kept_cause){.index = id, .relation_id = id, .database = "d"}));
+    }
+    REQUIRE(l.uncovered.count == KEPT_CAUSES_MAX);
+    EXPECT_STR(l.uncovered.items[KEPT_CAUSES_MAX - 1].database, "");
+    EXPECT_UINT(l.uncovered.items[KEPT_CAUSES_MAX - 1].index, 2000);
+    kept_list_deinit(&l);
 }

@@ -73,7 +73,7 @@ void member_kept_save(struct member *m)
     if (m->kept->is_changed) {
         struct save_job *j = mem_zalloc(sizeof *j);
         j->member = m;
-        kept_list_encode(&m->kept->list, &j->content);
+        kept_list_encode(&m->kept->list, member_status(m).cluster_version, &j->content);
         m->kept->is_changed = false;
         member_submit(m, &j->job, LANE_LOG, work_save, done_save);
     }

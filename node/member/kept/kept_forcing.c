@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Logs a checkpoint just before a destructive change: ten in a row, and then one a minute. Changes
- * of few rows have an allowance of their own, so that scratch tables cannot use up the other.
+/* Logs a checkpoint just before a destructive change: ten in a row, and then one a minute.
  *
  * A transaction that has read is refused after a checkpoint, and its session proposes it again
  * (tsdb/transaction/conflicts.h). That second attempt must not get another checkpoint. */
@@ -65,14 +64,25 @@ static bool is_at_checkpoint(const struct member *m)
            m->schedule.index_changed < m->kept->last_index;
 }
 
+static enum kept_allowance allowance_of(const struct kept_causes *causes)
+{
+    enum kept_kind kind = causes->items[causes->count - 1].kind; /* definitions come last */
+    if (kept_causes_row_count(causes) > KEPT_SMALL_ROWS_MAX) {
+        return KEPT_FOR_LARGE;
+    }
+    if (kind == KEPT_IMPORT) {
+        return KEPT_FOR_IMPORTS;
+    }
+    return kind == KEPT_DELETE || kind == KEPT_UPDATE ? KEPT_FOR_SMALL_EDITS : KEPT_FOR_OTHERS;
+}
+
 static bool force(struct member *m, enum command_kind kind, const struct kept_causes *causes)
 {
     struct kept_forcing *f = &m->kept->forcing;
     uint64_t hash = hash_of(causes->items[0]);
     bool may_repeat = kind == COMMAND_TRANSACTION || kind == COMMAND_EXPIRE;
-    bool is_large = kept_causes_row_count(causes) > KEPT_SMALL_ROWS_MAX;
     if ((may_repeat && is_repeated(m, hash)) ||
-        !take_allowance(&f->rested_ms[is_large ? 1 : 0], m->now_ms)) {
+        !take_allowance(&f->rested_ms[allowance_of(causes)], m->now_ms)) {
         return false;
     }
     f->attempts[f->count++ % KEPT_ATTEMPTS_MAX] = (struct kept_attempt){

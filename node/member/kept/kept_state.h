@@ -5,7 +5,16 @@
 
 #include "node/member/kept/member_kept.h"
 
-enum { KEPT_FORCED_IN_A_ROW = 10, KEPT_ATTEMPTS_MAX = 2 * KEPT_FORCED_IN_A_ROW };
+/* Each has its own rate limit, so that a routine of one sort leaves checkpoints for the others. */
+enum kept_allowance {
+    KEPT_FOR_LARGE,
+    KEPT_FOR_SMALL_EDITS,
+    KEPT_FOR_IMPORTS,
+    KEPT_FOR_OTHERS,
+    KEPT_ALLOWANCE_COUNT
+};
+
+enum { KEPT_FORCED_IN_A_ROW = 10, KEPT_ATTEMPTS_MAX = KEPT_ALLOWANCE_COUNT * KEPT_FORCED_IN_A_ROW };
 
 /* A change that has got its checkpoint, and has not succeeded yet. */
 struct kept_attempt {
@@ -14,8 +23,7 @@ struct kept_attempt {
 };
 
 struct kept_forcing {
-    /* When the whole allowance is back, for changes of few rows and for those of many. */
-    uint64_t rested_ms[2];
+    uint64_t rested_ms[KEPT_ALLOWANCE_COUNT]; /* when the whole allowance is back */
     struct kept_attempt attempts[KEPT_ATTEMPTS_MAX];
     size_t count; /* checkpoints forced so far */
 };

@@ -5,8 +5,10 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "node/member/commit/proposal.h"
 #include "node/member/kept/kept_state.h"
 #include "node/member/member_internal.h"
+#include "tsdb/access/access.h"
 #include "tsdb/kept/kept_pin.h"
 #include "tsdb/vacuum/vacuum.h"
 
@@ -268,12 +270,40 @@ static bool is_small_change_due(const struct member *m)
            (l->count == 0 || l->items[l->count - 1].age_ms >= SMALL_EVERY_MS);
 }
 
-void member_kept_applied(struct member *m, const struct kept_causes *causes)
+/* The log names no user, so only the node that has proposed the entry knows it. */
+static void name_user(const struct member *m, struct kept_cause *c)
+{
+    const struct proposal *p = m->proposer.first;
+    while (p != NULL && p->index < c->index) {
+        p = p->next;
+    }
+    if (p == NULL || p->index != c->index || p->term != m->apply.term || p->count == 0) {
+        return;
+    }
+    for (size_t i = 0; i < p->count; i++) {
+        if (p->requests[i] == NULL || p->requests[i]->actor.user != p->requests[0]->actor.user) {
+            return;
+        }
+    }
+    struct access *a = tsdb_access(m->db);
+    const struct access_user *user = access_user_by_id(a, p->requests[0]->actor.user);
+    if (user != NULL) {
+        memcpy(c->user, user->name, sizeof c->user);
+    }
+    access_unref(a);
+}
+
+void member_kept_applied(struct member *m, struct kept_causes *causes)
 {
     bool has_shortened = false;
     for (size_t i = 0; i < causes->count; i++) {
-        const struct kept_cause *c = &causes->items[i];
+        struct kept_cause *c = &causes->items[i];
         if (c->kind == KEPT_SMALL_CHANGE && !is_small_change_due(m)) {
+            continue;
+        }
+        name_user(m, c);
+        if (c->is_uncovered) {
+            m->kept->is_changed |= kept_list_note(&m->kept->list, c);
             continue;
         }
         kept_forcing_succeeded(&m->kept->forcing, c);

@@ -29,8 +29,15 @@ void member_kept_tick(struct member *m);
 /* Call it on the leader just before a command is proposed. True: the command was a transaction, and
  * its request is taken care of. For other commands, 'r' may be NULL. */
 bool member_kept_precede(struct member *m, const struct command *command, struct member_request *r);
-/* Notes the causes of applied entries. */
-void member_kept_applied(struct member *m, const struct kept_causes *causes);
+/* Proposes the command that keeps a checkpoint before an import into a table, or with an empty name
+ * into any of the database. False: it has no rows to lose, and 'r' is not used. */
+bool member_kept_announce_import(struct member *m, struct command_object target,
+                                 struct member_request *r);
+/* The same without a reply. The commands that this node proposes later follow it in the log. */
+void member_kept_announce_upload(struct member *m, struct command_object target,
+                                 struct actor actor);
+/* Notes the causes of applied entries, whose requests must not be answered yet. */
+void member_kept_applied(struct member *m, struct kept_causes *causes);
 /* The state is that of checkpoint 'index', which was just frozen or loaded. */
 void member_kept_at_checkpoint(struct member *m, uint64_t index);
 /* Submits the list to the log lane, if it has changed. */

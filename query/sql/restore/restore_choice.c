@@ -2,7 +2,7 @@
 /* Chooses the checkpoint of a RESTORE by the causes for which the nodes keep theirs. */
 #include <inttypes.h>
 
-#include "sql/restore/restorer.h"
+#include "sql/restore/restore_changes.h"
 #include "sql/types/sql_text.h"
 
 enum { OLDER_LISTED_MAX = 10 };
@@ -16,20 +16,12 @@ const char *restore_time_text(const struct restorer *r, uint64_t time_us)
     return sql_keep_buf(r->x->arena, &text);
 }
 
-static bool names_object(const struct restorer *r, const struct kept_cause *cause)
-{
-    return strcmp(cause->database, r->old_database) == 0 &&
-           (restore_is_of_database(r) || cause->kind == KEPT_DROP_DATABASE ||
-            (r->relation_id != 0 && cause->relation_id == r->relation_id) ||
-            strcmp(cause->name, r->tree->name.name) == 0);
-}
-
 /* The kinds of the causes that name the object, as bits. */
 static uint32_t kinds_of(const struct restorer *r, const struct kept_checkpoint *k)
 {
     uint32_t kinds = 0;
     for (size_t i = 0; i < k->causes.count; i++) {
-        kinds |= names_object(r, &k->causes.items[i]) ? 1U << k->causes.items[i].kind : 0;
+        kinds |= restore_names_object(r, &k->causes.items[i]) ? 1U << k->causes.items[i].kind : 0;
     }
     return kinds;
 }
@@ -45,7 +37,34 @@ static const struct kept_checkpoint *newest_with(const struct restorer *r,
     return NULL;
 }
 
-/* An expiry yields to the shortening before it, whose checkpoint has the longer retention. */
+static bool has_lost_nothing(const struct restorer *r, const struct kept_checkpoint *k)
+{
+    for (size_t i = 0; i < k->causes.count; i++) {
+        const struct kept_cause *c = &k->causes.items[i];
+        if (restore_names_object(r, c) && c->kind != KEPT_IMPORT && !restore_was_empty(c)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The changes of a table that was created again, and was still empty, yield to the drop. */
+static const struct kept_checkpoint *prefer_drop(const struct restorer *r,
+                                                 const struct kept_list *l,
+                                                 const struct kept_checkpoint *newest)
+{
+    for (size_t i = (size_t)(newest - l->items) + 1; i-- > 0;) {
+        const struct kept_checkpoint *k = &l->items[i];
+        if (!has_lost_nothing(r, k)) {
+            return (kinds_of(r, k) & (1U << KEPT_DROP | 1U << KEPT_DROP_DATABASE)) != 0 ? k
+                                                                                        : newest;
+        }
+    }
+    return newest;
+}
+
+/* An expiry yields to the shortening before it, whose checkpoint has the longer retention. An import
+ * removes no row, so it yields to every other change. */
 static uint64_t choose_in(const struct restorer *r, const struct kept_list *l)
 {
     const struct kept_checkpoint *k =
@@ -53,9 +72,15 @@ static uint64_t choose_in(const struct restorer *r, const struct kept_list *l)
     if (k != NULL) {
         return k->index;
     }
-    k = newest_with(r, l, ~(1U << KEPT_EXPIRY));
+    const uint32_t losses = ~(1U << KEPT_IMPORT);
+    k = newest_with(r, l, losses & ~(1U << KEPT_EXPIRY));
     if (k == NULL || (kinds_of(r, k) & 1U << KEPT_RETENTION) == 0) {
+        k = newest_with(r, l, losses);
+    }
+    if (k == NULL) {
         k = newest_with(r, l, ALL_KINDS);
+    } else if (r->tree->kind == SQL_RELATION_TABLE) {
+        k = prefer_drop(r, l, k);
     }
     return k != NULL ? k->index : 0;
 }
@@ -138,7 +163,7 @@ void restore_describe_choice(struct restorer *r)
     uint64_t gap_end_us = 0;
     for (size_t i = 0; i < k->causes.count; i++) {
         const struct kept_cause *cause = &k->causes.items[i];
-        if (cause->has_gap && names_object(r, cause) && cause->time_us > gap_end_us) {
+        if (cause->has_gap && restore_names_object(r, cause) && cause->time_us > gap_end_us) {
             gap_end_us = cause->time_us;
         }
     }
@@ -146,6 +171,9 @@ void restore_describe_choice(struct restorer *r)
         RESTORE_WARN(
             r, "the checkpoint lacks the rows that were written between %s and the change at %s",
             time, restore_time_text(r, gap_end_us));
+    }
+    if (r->tree->checkpoint == 0) {
+        restore_describe_changes(r, k);
     }
     list_older(r, k);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/statements/sql_kept.h"
 
+#include "proto/cluster_version.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_figures.h"
 #include "sql/test/session_fixture.h"
@@ -16,7 +17,7 @@ static enum err_code list_one(void *self, unsigned kind, void *figures, struct e
     if (kind != SQL_FIGURES_KEPT) {
         return err_set(e, ERR_UNSUPPORTED, "no such figures");
     }
-    kept_list_encode(&(struct kept_list){&k, .count = 1},
+    kept_list_encode(&(struct kept_list){&k, .count = 1}, CLUSTER_VERSION_MAX,
                      ((struct sql_kept_figures *)figures)->list);
     return ERR_OK;
 }

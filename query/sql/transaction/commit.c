@@ -11,6 +11,7 @@
 #include "sql/constraints/key_checks.h"
 #include "sql/session/sql_account.h"
 #include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/kept/kept_list.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/single_command.h"
 #include "tsdb/transaction/transaction_apply.h"
@@ -289,10 +290,18 @@ static bool restores_dump(struct sql_transaction *t, const struct sql_context *c
            (!t->now.has_changes || creates_materialized_view(t));
 }
 
+static bool edits_large_share(const struct sql_transaction *t)
+{
+    return t->now.undo_rows >= KEPT_SHARE_ROWS_MIN && t->now.undo_rows <= KEPT_SMALL_ROWS_MAX &&
+           t->reads.snapshot != NULL &&
+           kept_share_is_large(t->reads.snapshot->view, buf_bytes(&t->steps));
+}
+
 static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
 {
     const struct write_loss followed = t->losses.of[WRITE_LOSS_FOLLOWED];
     bool restores = restores_dump(t, c);
+    t->now.is_wide = t->now.is_wide || edits_large_share(t);
     while (!try_rows(t, c)) {
         if (!sql_transaction_await_refused(t, c)) {
             return false;

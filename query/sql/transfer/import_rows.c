@@ -14,11 +14,15 @@
 #include "csv/csv_charset.h"
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
+#include "proto/cluster_version.h"
+#include "proto/table_steps.h"
 #include "sql/dml/sql_row_writer.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/transfer/exact_text.h"
 #include "sql/transfer/import_state.h"
 #include "sql/types/sql_skipped_times.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/catalog/temporary_catalog.h"
 
 enum {
     /* This many rejected rows before the first good one mean that the CSV dialect is wrong. */
@@ -157,6 +161,28 @@ static bool bind_targets(struct import_file *f, struct sql_list columns)
     return true;
 }
 
+/* Lets the nodes keep a checkpoint before the first rows go into a table that has some. */
+static void announce(const struct importer *im, const struct table *t)
+{
+    struct sql_execution *x = im->x;
+    if (im->creates || table_is_temporary(t) || series_set_total(t->series) == 0 ||
+        catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_6) {
+        return;
+    }
+    struct buf body = {0};
+    struct tsdb_result result;
+    struct err e;
+    table_control_put(&body, &(struct table_control){.database = bytes_str(t->database),
+                                                     .table = bytes_str(t->name),
+                                                     .action = CONTROL_ANNOUNCE_IMPORT});
+    if (x->backend->propose(x->backend->self, COMMAND_TABLE_CONTROL, buf_bytes(&body), &result,
+                            &e) != ERR_OK) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "RESTORE may be unable to undo this import: %s", e.text);
+    }
+    buf_deinit(&body);
+}
+
 struct import_file *import_file_open(struct importer *im, struct import_table *table,
                                      struct bytes name)
 {
@@ -185,6 +211,10 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
         !is_running(f)) {
         import_file_close(f);
         return NULL;
+    }
+    if (!table->is_announced) {
+        table->is_announced = true;
+        announce(im, f->targets.table);
     }
     format.of_import = true;
     format.keeps_empty = f->keeps_blank_rows && f->targets.count == 1 && format.null.size == 0;

@@ -26,6 +26,7 @@ struct import_table {
     uint64_t rows_exported; /* the row count recorded in meta.sql */
     uint64_t rows_read;
     bool is_begun; /* a file of this table has been opened */
+    bool is_announced;
 };
 
 /* A statement of meta.sql. */

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells what a RESTORE without FROM undoes. It reads the lists of all members, because only the
+ * leader of the time knows a user, and a node that has installed a snapshot has missed changes. */
+#include "sql/restore/restore_changes.h"
+
+#include <inttypes.h>
+
+#include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_role.h"
+
+enum { TOLD_MAX = 20, NAMES_SIZE = 120 };
+
+struct account {
+    struct restorer *r;
+    const struct kept_checkpoint *chosen;
+    struct sql_list lists; /* struct kept_list; the first is that of this node */
+};
+
+bool restore_names_object(const struct restorer *r, const struct kept_cause *cause)
+{
+    return strcmp(cause->database, r->old_database) == 0 &&
+           (restore_is_of_database(r) || cause->name[0] == '\0' ||
+            (r->relation_id != 0 && cause->relation_id == r->relation_id) ||
+            strcmp(cause->name, r->tree->name.name) == 0);
+}
+
+bool restore_was_empty(const struct kept_cause *cause)
+{
+    const uint32_t of_all_rows = 1U << KEPT_DROP_DATABASE | 1U << KEPT_DROP |
+                                 1U << KEPT_DROP_COLUMN | 1U << KEPT_DROP_HISTORY |
+                                 1U << KEPT_RETENTION;
+    return cause->row_count == 0 && (of_all_rows & 1U << cause->kind) != 0;
+}
+
+/* 'checkpoint' is 0 for an uncovered change. */
+static const char *user_of(const struct account *a, const struct kept_cause *c, uint64_t checkpoint)
+{
+    for (uint32_t i = 0; i < a->lists.count; i++) {
+        const struct kept_list *l = a->lists.items[i];
+        const struct kept_checkpoint *k = kept_list_find(l, checkpoint);
+        const struct kept_cause *like = kept_causes_find(k != NULL ? &k->causes : &l->uncovered, c);
+        if (like != NULL && like->index == c->index && like->user[0] != '\0') {
+            return like->user;
+        }
+    }
+    return NULL;
+}
+
+static const char *change_text(const struct account *a, const struct kept_cause *c,
+                               uint64_t checkpoint)
+{
+    const char *user = user_of(a, c, checkpoint);
+    const char *name = c->name[0] != '\0' ? c->name : c->database;
+    if (c->relation_id != 0 && c->relation_id == a->r->relation_id &&
+        !restore_is_of_database(a->r)) {
+        name = a->r->tree->name.name;
+    }
+    struct buf text = {0};
+    buf_printf(&text, "%s (\"%.63s\") at %s", kept_kind_text(c->kind), name,
+               restore_time_text(a->r, c->time_us));
+    if (user != NULL) {
+        buf_printf(&text, " by user \"%s\"", user);
+    }
+    if (c->row_count > 0 || restore_was_empty(c)) {
+        buf_printf(&text, ", about %" PRIu64 " row%s", c->row_count, c->row_count == 1 ? "" : "s");
+    }
+    return sql_keep_buf(a->r->x->arena, &text);
+}
+
+static void tell_undone(const struct account *a)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < a->chosen->causes.count; i++) {
+        const struct kept_cause *c = &a->chosen->causes.items[i];
+        if (restore_names_object(a->r, c) && count++ < TOLD_MAX) {
+            RESTORE_NOTICE(a->r, "the change to undo: %s", change_text(a, c, a->chosen->index));
+        }
+    }
+    if (count > TOLD_MAX) {
+        RESTORE_NOTICE(a->r, "further changes to undo: %zu; see SHOW CHECKPOINTS",
+                       count - TOLD_MAX);
+    }
+}
+
+/* --- later changes --- */
+
+/* A peer may have released a checkpoint that this node keeps. */
+static bool is_kept_here(const struct restorer *r, const struct kept_cause *c)
+{
+    size_t count = r->kept.count;
+    while (count > 0 && r->kept.items[count - 1].index >= c->index) {
+        count--;
+    }
+    const struct kept_cause *like =
+        count > 0 ? kept_causes_find(&r->kept.items[count - 1].causes, c) : NULL;
+    return like != NULL && like->index == c->index;
+}
+
+static void collect_uncovered(const struct account *a, const struct kept_causes *all,
+                              struct kept_causes *out)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        const struct kept_cause *c = &all->items[i];
+        if (c->index <= a->chosen->index || restore_was_empty(c) ||
+            (c->database[0] != '\0' && (!restore_names_object(a->r, c) || is_kept_here(a->r, c)))) {
+            continue;
+        }
+        struct kept_cause *like = kept_causes_find(out, c);
+        if (like == NULL) {
+            kept_causes_add(out, c);
+        } else if (like->index < c->index) {
+            *like = *c;
+        }
+    }
+}
+
+static void warn_of_uncovered(const struct account *a)
+{
+    struct kept_causes later = {0};
+    for (uint32_t i = 0; i < a->lists.count; i++) {
+        collect_uncovered(a, &((const struct kept_list *)a->lists.items[i])->uncovered, &later);
+    }
+    size_t count = 0;
+    for (size_t i = 0; i < later.count && count < TOLD_MAX; i++) {
+        const struct kept_cause *c = &later.items[i];
+        if (c->database[0] == '\0') {
+            continue;
+        }
+        count++;
+        RESTORE_WARN(
+            a->r, "a later change has no checkpoint: %s. %s", change_text(a, c, 0),
+            c->kind == KEPT_UPDATE || c->kind == KEPT_IMPORT
+                ? "RESTORE changes no live row; with AS it shows the values of the checkpoint"
+                : "The rows that it has removed come back too if the checkpoint has them, and "
+                  "newer ones stay lost");
+    }
+    if (count < later.count) {
+        RESTORE_WARN(a->r,
+                     "too many relations have later changes without a checkpoint to list them: "
+                     "rows that were deleted from \"%s\" since then come back too",
+                     a->r->tree->name.name);
+    }
+    kept_causes_deinit(&later);
+}
+
+static void warn_of_later_checkpoints(const struct account *a)
+{
+    size_t count = 0;
+    for (const struct kept_checkpoint *k = &a->r->kept.items[a->r->kept.count - 1]; k > a->chosen;
+         k--) {
+        for (size_t i = 0; i < k->causes.count; i++) {
+            const struct kept_cause *c = &k->causes.items[i];
+            /* The rows of an expiry are read from the later checkpoints anyway. */
+            bool is_read = c->kind == KEPT_EXPIRY && restore_precedes_shortening(a->r);
+            if (restore_names_object(a->r, c) && !restore_was_empty(c) && !is_read &&
+                count++ < TOLD_MAX) {
+                RESTORE_WARN(a->r, "a later change needs FROM CHECKPOINT %" PRIu64 ": %s", k->index,
+                             change_text(a, c, k->index));
+            }
+        }
+    }
+    if (count > TOLD_MAX) {
+        RESTORE_WARN(a->r, "further later changes of \"%s\": %zu; see SHOW CHECKPOINTS",
+                     a->r->tree->name.name, count - TOLD_MAX);
+    }
+}
+
+/* --- the earlier drops in a database --- */
+
+/* A script may have created the table again, without its rows. */
+static bool stands_in(const struct table *t, const struct kept_cause *drop)
+{
+    return t != NULL && (drop->row_count == 0 || series_set_total(t->series) > 0);
+}
+
+static bool stays_dropped(const struct restorer *r, const struct kept_cause *c)
+{
+    return c->kind == KEPT_DROP && restore_names_object(r, c) &&
+           !stands_in(catalog_named(r->source.catalog, r->old_database, c->name), c) &&
+           !stands_in(catalog_named(r->x->context->catalog, r->old_database, c->name), c);
+}
+
+static void warn_of_names(const struct account *a, struct buf *names)
+{
+    RESTORE_WARN(a->r,
+                 "relations that were dropped before the checkpoint do not come back: %s. Restore "
+                 "each by its name, or the database with an earlier FROM CHECKPOINT",
+                 sql_keep_buf(a->r->x->arena, names));
+    *names = (struct buf){0};
+}
+
+static void warn_of_earlier_drops(const struct account *a)
+{
+    struct kept_causes told = {0};
+    struct buf names = {0};
+    for (const struct kept_checkpoint *k = a->r->kept.items; k < a->chosen; k++) {
+        for (size_t i = 0; i < k->causes.count; i++) {
+            struct kept_cause c = k->causes.items[i];
+            c.relation_id = 0;
+            if (stays_dropped(a->r, &c) && kept_causes_find(&told, &c) == NULL) {
+                kept_causes_add(&told, &c);
+                buf_printf(&names, "%s\"%.63s\"", names.size > 0 ? ", " : "", c.name);
+            }
+            if (names.size > NAMES_SIZE) {
+                warn_of_names(a, &names);
+            }
+        }
+    }
+    if (names.size > 0) {
+        warn_of_names(a, &names);
+    }
+    kept_causes_deinit(&told);
+}
+
+void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *k)
+{
+    struct account a = {.r = r, .chosen = k};
+    struct sql_list peers = sql_kept_of_peers(r->x);
+    sql_list_add(r->x->arena, &a.lists, &r->kept);
+    for (uint32_t i = 0; i < peers.count; i++) {
+        sql_list_add(r->x->arena, &a.lists, &((struct sql_kept_peer *)peers.items[i])->list);
+    }
+    tell_undone(&a);
+    warn_of_uncovered(&a);
+    warn_of_later_checkpoints(&a);
+    if (restore_is_of_database(r)) {
+        warn_of_earlier_drops(&a);
+    }
+}
