@@ -28,7 +28,7 @@ enum cli_exit {
     CLI_FAILED = 1,
     CLI_USAGE = 2,       /* the command line can't be understood */
     CLI_UNREACHABLE = 3, /* no node is reachable, or none responded in time */
-    CLI_UNHEALTHY = 4,   /* status --check found a problem */
+    CLI_UNHEALTHY = 4,   /* status --check or doctor found a problem */
 };
 
 struct cli;

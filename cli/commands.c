@@ -23,7 +23,7 @@ const struct cli_command *commands_all(size_t *count)
             commands_of_pruning, commands_of_backup,     commands_of_archive,
             commands_of_changes, commands_of_cluster,    commands_of_certificates,
             commands_of_wal,     commands_of_bench,      commands_of_drill,
-            commands_of_program,
+            commands_of_program, commands_of_doctor,
         };
         for (size_t p = 0; p < sizeof parts / sizeof parts[0]; p++) {
             for (size_t i = 0; i < parts[p].count; i++) {

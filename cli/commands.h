@@ -16,6 +16,7 @@ struct cli_commands {
 #define CLI_COMMANDS(array) {array, sizeof(array) / sizeof *(array)}
 
 extern const struct cli_commands commands_of_status;
+extern const struct cli_commands commands_of_doctor;
 extern const struct cli_commands commands_of_settings;
 extern const struct cli_commands commands_of_databases;
 extern const struct cli_commands commands_of_tables;

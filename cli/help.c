@@ -109,7 +109,7 @@ static const struct {
     {"Backups", " backup archive "},
     {"Running a cluster", " node upgrade checkpoint drill "},
     {"Other systems and change streams", " influx prometheus mqtt rules changes slot "},
-    {"Diagnosis", " hash wal bench "},
+    {"Diagnosis", " doctor hash wal bench "},
     {"Other commands", ""},
 };
 
@@ -139,7 +139,7 @@ void help_summary(FILE *out)
     (void)fprintf(out,
                   "Usage: tidemark [FLAGS] COMMAND [ARGUMENTS]\n\n%s\n"
                   "Common commands:\n"
-                  "  status          show the nodes and their health\n"
+                  "  status, doctor  show the nodes; list what is wrong, and how to cure it\n"
                   "  sql             run SQL statements, from a file, -e or a prompt\n"
                   "  import          load CSV, JSON, line protocol or an export\n"
                   "  export          write a database or a table as CSV or Parquet\n"

@@ -158,6 +158,12 @@ static const ProtobufCMessage *step(struct json_writer *j, struct frame *f)
 
 void message_json_put(struct buf *out, const ProtobufCMessage *message)
 {
+    message_json_put_some(out, message, NULL);
+}
+
+void message_json_put_some(struct buf *out, const ProtobufCMessage *message,
+                           message_json_filter *keeps)
+{
     struct frame stack[MESSAGE_JSON_DEPTH_MAX] = {{.message = message}};
     size_t depth = 1;
     struct json_writer j = {.out = out};
@@ -167,6 +173,11 @@ void message_json_put(struct buf *out, const ProtobufCMessage *message)
         if (top->field == top->message->descriptor->n_fields) {
             json_end(&j);
             depth--;
+            continue;
+        }
+        const ProtobufCMessageDescriptor *type = top->message->descriptor;
+        if (keeps != NULL && !keeps(type, &type->fields[top->field])) {
+            top->field++;
             continue;
         }
         const ProtobufCMessage *inner = step(&j, top);

@@ -17,4 +17,10 @@ enum { MESSAGE_JSON_DEPTH_MAX = 8 }; /* limit on the nesting of messages */
  * oneof is a bug. */
 void message_json_put(struct buf *out, const ProtobufCMessage *message);
 
+typedef bool message_json_filter(const ProtobufCMessageDescriptor *type,
+                                 const ProtobufCFieldDescriptor *field);
+/* The same with only the fields that keeps() accepts, at every depth. NULL accepts all. */
+void message_json_put_some(struct buf *out, const ProtobufCMessage *message,
+                           message_json_filter *keeps);
+
 #endif

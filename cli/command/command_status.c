@@ -9,6 +9,7 @@
 #include "cli/client/cluster_view.h"
 #include "cli/client/shared_address.h"
 #include "cli/commands.h"
+#include "cli/doctor/doctor.h"
 #include "csv/time_text.h"
 #include "proto/message_json.h"
 #include "proto/tidemark/v1/admin.pb-c.h"
@@ -463,6 +464,7 @@ static void put_json_node(struct json_writer *j, const Tidemark__V1__NodeStatusR
     json_put_uint(j, "commit_index", n->commit_index);
     json_put_uint(j, "applied_index", n->applied_index);
     json_put_uint(j, "lag", commit > n->applied_index ? commit - n->applied_index : 0);
+    doctor_put_recovery_point(j, n);
     json_put_uint(j, "last_index", n->last_index);
     json_put_uint(j, "checkpoint_index", n->checkpoint_index);
     json_put_uint(j, "wal_level", n->wal_level);
@@ -555,6 +557,18 @@ static void note_shared_addresses(struct cli *cli, Tidemark__V1__NodeStatusRespo
     buf_deinit(&text);
 }
 
+static void note_recovery_points(struct cli *cli, Tidemark__V1__NodeStatusResponse *const *nodes,
+                                 size_t count)
+{
+    for (size_t i = 0; i < count && cli->format == FORMAT_TABLE; i++) {
+        const Tidemark__V1__NodeStatusResponse *n = nodes[i];
+        if (n->self != NULL && n->self->read_replica && n->recovery_point_known) {
+            cli_note(cli, "recovery point of %s: %" PRIu64 " s", n->self->name,
+                     n->recovery_point_seconds);
+        }
+    }
+}
+
 static void print(struct cli *cli, const struct answer *a, bool healthy)
 {
     Tidemark__V1__NodeStatusResponse *const *nodes =
@@ -568,6 +582,7 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
         put_table(cli, a, nodes, count);
     }
     (void)text_sink_flush(&cli->out);
+    note_recovery_points(cli, nodes, count);
     note_warnings(cli, nodes, count);
     note_shared_addresses(cli, nodes, count);
 }

@@ -446,11 +446,13 @@ class ReadReplica(Console):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, 2, replicas=1))
         self.open("#cluster")
         page.find("#nodes .badge", "read replica")
+        page.find("#nodes dt", "Recovery point")
         page.wait("a link to each console", lambda: page.script(
             "return [...document.querySelectorAll('#nodes a')].map(a => a.href)"
         ) == [f"{self.nodes.url(i)}/console/#cluster" for i in range(3)])
         self.nodes.stop(2, signal.SIGKILL)
         page.find("#health .good", "Read replicas that do not answer: n3")
+        page.find("#findings tbody tr:first-child", "TidemarkReadReplicaDown")
         page.find("#nodes .badge.warn", "unreachable")
         self.assertEqual(page.texts("#nodes .bad"), [])
         shoot("cluster-lost-replica")

@@ -3,11 +3,16 @@
 # The nodes make the same checks themselves. Where they cannot compute a rule's expression, a
 # comment "node:" gives theirs. After a change, run scripts/generate/health-checks, and
 # promtool test rules alerts_test.yaml
+#
+# A comment "doctor:" gives the rule's rank in "tidemark doctor", where the lowest comes first: 1xx
+# data at risk, 2xx unavailable, 3xx protection off, 4xx other. Rank a cause before its effects.
+# Without one, a critical rule has 199 and any other 499. A "silent" check raises no alert on a node.
 groups:
   - name: tidemark
     rules:
       # A node that is down exports nothing, so its last report tells whether it is a read replica.
       - alert: TidemarkDown
+        # doctor: 230
         # node: peer_down == 1
         expr: >-
           up{job="tidemark"} == 0
@@ -19,6 +24,7 @@ groups:
           description: The node is down, or it is reading its logs at startup. Check its log.
 
       - alert: TidemarkNoLeader
+        # doctor: 220
         expr: tidemark_has_leader == 0 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
@@ -29,14 +35,16 @@ groups:
             other.
 
       - alert: TidemarkUnhealthy
+        # doctor: 290
         expr: tidemark_healthy == 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has been unhealthy for 10 minutes"
+          summary: "{{ $labels.instance }} is unhealthy"
           description: Run "tidemark status" to see the reason.
 
       - alert: TidemarkContradiction
+        # doctor: 110
         expr: tidemark_contradiction == 1
         labels: {severity: critical}
         annotations:
@@ -56,6 +64,7 @@ groups:
             right. See docs/reference/clocks.md.
 
       - alert: TidemarkClockBehindLog
+        # doctor: 150
         expr: tidemark_clock_behind_log_seconds > 0
         for: 2m
         labels: {severity: critical}
@@ -75,6 +84,7 @@ groups:
             now() and rows without a time use this clock. Check NTP on all nodes.
 
       - alert: TidemarkFollowerStalled
+        # doctor: 240
         expr: tidemark_stalled == 1 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
@@ -83,6 +93,7 @@ groups:
           description: The cluster has one replica less. Check the node's disk and its log.
 
       - alert: TidemarkReadReplicaDown
+        # doctor: 330
         # node: peer_replica_down == 1
         expr: >-
           up{job="tidemark"} == 0
@@ -94,6 +105,7 @@ groups:
           description: The voters do not wait for it. Start it, and it catches up by itself.
 
       - alert: TidemarkReadReplicaBehind
+        # doctor: 335
         expr: >-
           (tidemark_has_leader == 0 or tidemark_stalled == 1 or tidemark_disk_full == 1)
           and tidemark_read_replica == 1
@@ -104,6 +116,49 @@ groups:
           description: >-
             It has no leader, is stalled or has a full disk. The voters do not wait for it. Run
             "tidemark status" to see the reason.
+
+      - alert: TidemarkRecoveryPointOld
+        # doctor: 340
+        expr: tidemark_recovery_point_seconds > 60 and tidemark_read_replica == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The read replica {{ $labels.instance }} may lack more than a minute of writes"
+          description: >-
+            Those writes would be lost with the voters. Check the link to the leader, and the disk
+            of the replica.
+
+      - alert: TidemarkVoterEmpty
+        # doctor: 120
+        expr: tidemark_voters_empty > 0 unless tidemark_has_leader == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} finds that voters have come back without their data"
+          description: >-
+            They cannot vote. Start them on their old volumes. If those are lost, run "tidemark
+            recover".
+
+      - alert: TidemarkSoleVoter
+        # doctor: 305
+        expr: tidemark_sole_voter == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is the only voter, although it has several peers"
+          description: >-
+            An acknowledged write may be on one disk only. Add voters as in docs/membership.md, or
+            remove --peers.
+
+      - alert: TidemarkUnsynced
+        # doctor: 310
+        expr: tidemark_unsynced == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} acknowledges writes without ever syncing a log"
+          description: >-
+            A power failure can lose them. Set fsync to on, and ts.wal.wal_level to 1 or 3.
 
       - alert: TidemarkApplyLag
         expr: tidemark_commit_index - tidemark_applied_index > 10000
@@ -131,6 +186,7 @@ groups:
           description: The last log line before each exit gives the reason.
 
       - alert: TidemarkDiskFull
+        # doctor: 210
         expr: tidemark_disk_full == 1 unless tidemark_read_replica == 1
         for: 1m
         labels: {severity: critical}
@@ -171,6 +227,7 @@ groups:
       # increase() misses what a node finds before its first scrape, and most corruption is found at
       # startup. So a count above 0 also fires if its series or its process is new.
       - alert: TidemarkCorruptionFound
+        # doctor: 410
         # node: increase(tidemark_log_holes_found_total[1h]) > 0
         # node: or increase(tidemark_parts_damaged_total[1h]) > 0
         expr: >-
@@ -188,6 +245,7 @@ groups:
           description: A node of a cluster repairs the data from its peers. Check the disk.
 
       - alert: TidemarkCorruptionUnrepaired
+        # doctor: 130
         expr: tidemark_log_holes > 0 or tidemark_parts_waiting > 0
         for: 10m
         labels: {severity: critical}
@@ -199,6 +257,7 @@ groups:
 
       # For a daily backup. A cluster without any has the timestamp 0, and one before version 4 records none.
       - alert: TidemarkBackupOld
+        # doctor: 350
         expr: time() - tidemark_backup_timestamp_seconds > 26 * 3600 and tidemark_cluster_version >= 4
         for: 1h
         labels: {severity: warning}
@@ -208,6 +267,7 @@ groups:
             Read the log of the job that runs tidemark backup, or schedule one as in docs/backup.md.
 
       - alert: TidemarkArchiveFailing
+        # doctor: 315
         # node: tidemark_archive_failing == 1
         # node: or tidemark_archive_waiting_bytes / tidemark_archive_keep_bytes > 0.5
         # node: unless tidemark_archive_on == 0
@@ -222,7 +282,28 @@ groups:
           description: >-
             Run tidemark status for the reason. Beyond archive_keep_size the archive gets a gap.
 
+      - alert: TidemarkArchiveOff
+        # doctor: 320
+        expr: tidemark_archive_on == 0 and tidemark_archive_configured == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has a place for an archive, but the archive is off"
+          description: >-
+            Run "tidemark settings set archive_mode on", then make a new backup.
+
+      - alert: TidemarkArchiveUntimed
+        # doctor: 360
+        expr: tidemark_archive_timeout_seconds == 0 and tidemark_archive_on == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} archives a change only when its file is full"
+          description: >-
+            That can take days. Run "tidemark settings set archive_timeout 1min".
+
       - alert: TidemarkArchiveGap
+        # doctor: 170
         expr: time() - (tidemark_archive_gap_timestamp_seconds > 0) < 3600
         labels: {severity: critical}
         annotations:
@@ -230,6 +311,7 @@ groups:
           description: No restore can cross the gap. Repair the archive, then make a new backup.
 
       - alert: TidemarkObjectStoreFailing
+        # doctor: 250
         expr: tidemark_tier_failing_seconds > 300
         labels: {severity: warning}
         annotations:
@@ -252,6 +334,7 @@ groups:
           description: pg_stat_tier names the cause and what to do. See docs/tiering.md.
 
       - alert: TidemarkColdPartDamaged
+        # doctor: 140
         expr: tidemark_tier_damaged_parts > 0
         for: 5m
         labels: {severity: critical}
@@ -262,6 +345,7 @@ groups:
             docs/tiering.md.
 
       - alert: TidemarkForeignClaim
+        # doctor: 160
         expr: tidemark_tier_foreign_claims > 0
         labels: {severity: critical}
         annotations:
@@ -271,6 +355,7 @@ groups:
             tier_dismiss_claim(). See docs/tiering.md.
 
       - alert: TidemarkSlotLost
+        # doctor: 430
         expr: tidemark_slots_lost > 0
         labels: {severity: warning}
         annotations:
@@ -278,6 +363,7 @@ groups:
           description: Run tidemark slot list. Create the slot again, and copy the tables.
 
       - alert: TidemarkManySeries
+        # doctor: 450
         expr: >-
           tidemark_series_active / tidemark_series_limit > 0.8
           or tidemark_series_largest_table / tidemark_series_table_limit > 0.8
@@ -289,6 +375,7 @@ groups:
           description: SHOW CARDINALITY names the tables and tags. See docs/series.md.
 
       - alert: TidemarkRecordsLost
+        # doctor: 420
         expr: increase(tidemark_write_account_total{outcome="lost"}[15m]) > 0
         labels: {severity: warning}
         annotations:
@@ -324,6 +411,7 @@ groups:
 
       # The node knows when the renewal of a short-lived certificate is not overdue yet.
       - alert: TidemarkCertificateExpiring
+        # doctor: 400
         expr: >-
           tidemark_certificate_expiry_timestamp_seconds - time() < 30 * 86400
           unless tidemark_certificate_expiring == 0
@@ -335,7 +423,8 @@ groups:
           description: After that, new connections fail. Renew it as docs/tls.md describes.
 
       - alert: TidemarkRuleFailing
-        # node: none
+        # doctor: 440
+        # node: silent
         expr: tidemark_rules_failing > 0
         for: 5m
         labels: {severity: warning}
@@ -352,6 +441,7 @@ groups:
           description: SHOW RULES gives their durations. Narrow the slow ones, or run them less often.
 
       - alert: TidemarkRuleStoreFailing
+        # doctor: 380
         expr: tidemark_rule_store_failing > 0
         for: 2m
         labels: {severity: warning}
@@ -360,6 +450,7 @@ groups:
           description: The log message rule-store-failed gives the reason.
 
       - alert: TidemarkReceiverFailing
+        # doctor: 370
         expr: tidemark_receivers_failing > 0
         for: 5m
         labels: {severity: warning}

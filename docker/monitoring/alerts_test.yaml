@@ -252,6 +252,38 @@ tests:
           - {labels: '{alertname="TidemarkArchiveGap", instance="bad"}', value: 1}
           - {labels: '{alertname="TidemarkArchiveGap", instance="worse"}', value: 1}
 
+  # Protections that are off, but not an archive that nobody has set up.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_recovery_point_seconds{instance="bad"}', values: 61x70}
+      - {series: 'tidemark_read_replica{instance="bad"}', values: 1x70}
+      - {series: 'tidemark_recovery_point_seconds{instance="good"}', values: 2x70}
+      - {series: 'tidemark_read_replica{instance="good"}', values: 1x70}
+      - {series: 'tidemark_voters_empty{instance="bad"}', values: 2x70}
+      - {series: 'tidemark_voters_empty{instance="good"}', values: 1x70}
+      - {series: 'tidemark_has_leader{instance="good"}', values: 1x70}
+      - {series: 'tidemark_sole_voter{instance="bad"}', values: 1x70}
+      - {series: 'tidemark_sole_voter{instance="good"}', values: 0x70}
+      - {series: 'tidemark_unsynced{instance="bad"}', values: 1x70}
+      - {series: 'tidemark_unsynced{instance="good"}', values: 0x70}
+      - {series: 'tidemark_archive_on{instance="bad"}', values: 0x70}
+      - {series: 'tidemark_archive_configured{instance="bad"}', values: 1x70}
+      - {series: 'tidemark_archive_on{instance="worse"}', values: 1x70}
+      - {series: 'tidemark_archive_timeout_seconds{instance="worse"}', values: 0x70}
+      - {series: 'tidemark_archive_on{instance="good"}', values: 0x70}
+      - {series: 'tidemark_archive_configured{instance="good"}', values: 0x70}
+      - {series: 'tidemark_archive_timeout_seconds{instance="good"}', values: 0x70}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - {labels: '{alertname="TidemarkRecoveryPointOld", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkVoterEmpty", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkSoleVoter", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkUnsynced", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkArchiveOff", instance="bad"}', value: 1}
+          - {labels: '{alertname="TidemarkArchiveUntimed", instance="worse"}', value: 1}
+
   # A replication slot that has lost changes.
   - interval: 1m
     input_series:

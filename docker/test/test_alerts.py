@@ -166,6 +166,7 @@ class Alerts(unittest.TestCase):
         p = self.prometheus = self.enterContext(contextlib.closing(Prometheus(c)))
         self.expected = set()
         c.run("settings", "set", "archive_command", "true")
+        c.run("settings", "set", "archive_timeout", "1h")
         c.run("settings", "set", "archive_mode", "on")
         with load(c):
             p.wait(f"sum_over_time(up[1h]) >= {HEALTHY_SCRAPES}", 3)

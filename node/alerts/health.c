@@ -12,6 +12,7 @@
 #include "node/alerts/alerting_parts.h"
 #include "node/alerts/health_check.h"
 #include "node/alerts/notification.h"
+#include "proto/findings.h"
 
 #define FILE_NAME "health-alerts"
 
@@ -41,6 +42,8 @@ struct health {
     struct job job;
     char path[IO_PATH_MAX];
     struct buf file;
+    struct findings findings;
+    uint64_t findings_until_us; /* monotonic */
 };
 
 static const struct health_check *check_at(size_t i)
@@ -187,9 +190,50 @@ static void run_check(struct health *h, size_t i, bool reports_peers)
     sightings_deinit(&seen);
 }
 
-static void take_figures(struct figures *f)
+static void add_finding(struct health *h, const struct health_check *check,
+                        const struct sighting *s)
 {
-    struct health *h = (struct health *)f;
+    struct buf node = {0};
+    struct buf summary = {0};
+    struct buf labels = {0};
+    buf_put_bytes(&node, promql_labels_get(s->labels, bytes_str("instance")));
+    buf_put_u8(&node, 0);
+    buf_put_bytes(&summary, promql_labels_get(s->detail, bytes_str("summary")));
+    buf_put_u8(&summary, 0);
+    buf_put_bytes(&labels, s->labels);
+    const struct bytes common[] = {bytes_str("instance"), bytes_str("severity"), LABEL_ALERT_NAME,
+                                   LABEL_CLUSTER};
+    for (size_t i = 0; i < SQL_COUNT(common); i++) {
+        labels_set(&labels, common[i], bytes_str(""));
+    }
+    const struct finding f = {check->name, (const char *)summary.data, check->description,
+                              check->rank, labels.size > 0 ? hash64(buf_bytes(&labels)) : 0};
+    findings_add(&h->findings, &f, (const char *)node.data);
+    buf_deinit(&node);
+    buf_deinit(&summary);
+    buf_deinit(&labels);
+}
+
+/* A state is a finding at once. Events that are harmless unless they go on, such as refused writes,
+ * wait for their alert. */
+static void examine(struct health *h, const struct health_check *check, const struct alert_set *set)
+{
+    enum { FINDINGS_PER_CHECK_MAX = 2 * LIMIT_NODES_MAX };
+    bool must_last = check->terms[0].window_ms != 0 && check->for_ms != 0;
+    struct sightings seen = {0};
+    health_check_run(check, &h->input, &seen);
+    for (size_t i = 0; i < seen.count && i < FINDINGS_PER_CHECK_MAX; i++) {
+        const struct alert *alert = alert_set_find(set, seen.items[i].labels);
+        if (!must_last || (alert != NULL && alert->phase == ALERT_FIRING)) {
+            add_finding(h, check, &seen.items[i]);
+        }
+    }
+    sightings_deinit(&seen);
+}
+
+/* Updates either the alerts or the findings. */
+static void run_checks(struct health *h, const struct figures *f, bool for_alerts)
+{
     const struct alerting *a = h->alerting;
     struct member_status status = member_status(a->service->member);
     struct buf text = {0};
@@ -208,10 +252,35 @@ static void take_figures(struct figures *f)
     h->input.labels = buf_bytes(&labels);
     h->input.now_ms = a->monotonic_ms * a->speed;
     for (size_t i = 0; i <= health_check_count; i++) {
-        run_check(h, i, reports_peers);
+        if (for_alerts && !check_at(i)->is_silent) {
+            run_check(h, i, reports_peers);
+        } else if (!for_alerts && i < health_check_count) {
+            examine(h, check_at(i), &h->sets[i]);
+        }
     }
     buf_deinit(&text);
     buf_deinit(&labels);
+}
+
+const struct findings *alerting_findings(struct alerting *a, const struct figures *f)
+{
+    if (a == NULL || member_state(a->service->member) >= MEMBER_STOPPING) {
+        return NULL;
+    }
+    struct health *h = a->health;
+    uint64_t now_us = io_monotonic_us(a->service->io);
+    if (now_us >= h->findings_until_us) {
+        h->findings_until_us = now_us + (UINT64_C(1000) * FINDINGS_AGE_MS_MAX);
+        findings_deinit(&h->findings);
+        run_checks(h, f, false);
+    }
+    return &h->findings;
+}
+
+static void take_figures(struct figures *f)
+{
+    struct health *h = (struct health *)f;
+    run_checks(h, f, true);
     h->is_unsaved |= h->has_failed;
     h->is_checking = false;
 }
@@ -262,6 +331,7 @@ void health_close(struct health *h)
     for (size_t i = 0; i <= health_check_count; i++) {
         mem_free((void *)h->sets[i].items);
     }
+    findings_deinit(&h->findings);
     mem_free(h->sets);
     mem_free(h->input.counters);
     mem_free(h);

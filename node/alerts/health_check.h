@@ -25,6 +25,8 @@ struct health_check {
     struct health_term terms[HEALTH_TERMS_MAX]; /* any of them raises the alert */
     struct health_term condition;               /* must hold too, or with 'unless' must not */
     bool unless;
+    bool is_silent; /* it is a finding, but raises no alert */
+    uint32_t rank;  /* see proto/findings.h */
 };
 
 extern const struct health_check health_checks[];

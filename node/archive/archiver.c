@@ -266,6 +266,13 @@ void archiver_put_progress(const struct member *m, Tidemark__Peer__V1__Progress 
     }
 }
 
+bool archiver_has_place(const struct member *m)
+{
+    return m->archiver->dir[0] != '\0' ||
+           (m->settings.values != NULL &&
+            settings_value_text(m->settings.values, SETTING_KEY_ARCHIVE_COMMAND)[0] != '\0');
+}
+
 /* --- starting a copy --- */
 
 static enum err_code check_target(const struct member *m, struct err *e)

@@ -38,6 +38,8 @@ struct archive_status archiver_status(const struct member *m);
 /* Whether the cluster's last attempt to store a file has failed, or this node finds its archive
  * directory lost. */
 bool archiver_is_failing(const struct member *m);
+/* Whether this node has --archive-dir, or archive_command is set. */
+bool archiver_has_place(const struct member *m);
 /* Writes the archive's current problem to 'dst', for the node status. Leaves 'dst' unchanged if
  * there is none. */
 void archiver_message(const struct member *m, char *dst, size_t size);

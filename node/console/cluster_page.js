@@ -2,6 +2,7 @@
 // The Cluster page. It polls only /api/v1/nodes, which needs no leader.
 import { getNodes, isAbort, poll, readRecords } from './api.js';
 import { announce, blank, byId, element, failure, fill, link, loading, notice, table, tableRow } from './dom.js';
+import { findingsCard } from './findings.js';
 import { HOUR, MINUTE, SECOND, compareNames, count, counted, duration, size } from './format.js';
 import { withGaps } from './lines.js';
 import { Plot } from './plot.js';
@@ -87,6 +88,7 @@ function nodeCard(node, committed, sharedWarnings) {
   const tone = isUp(node) ? upTone : downTone;
   const facts = isUp(node) && [
     ['Lag', counted(Math.max(committed - node.applied_index, 0), 'entry', 'entries')],
+    ...isReplica ? [['Recovery point', node.recovery_point_known ? `${count(node.recovery_point_seconds)} s` : 'unknown']] : [],
     ['Disk used', size(sum(diskUsers(node).map(([, used]) => used)))],
     ...diskUsers(node).map(([user, used]) => [user, size(used)]),
     ['Disk free', node.disk_free_bytes ? size(node.disk_free_bytes) : 'unknown'],
@@ -162,6 +164,8 @@ async function refresh(signal) {
   const committed = Math.max(...nodes.map(node => node.commit_index));
   announce(byId('health'), health({ ...cluster, nodes }));
   byId('cluster-details').hidden = false;
+  announce(byId('findings'), findingsCard(cluster));
+  byId('findings').hidden = !byId('findings').firstChild;
   const shared = warningsOfAll(nodes.filter(isUp));
   fill(byId('shared-warnings'), shared.map(warning => notice('warn', 'A warning of all running nodes', warning)));
   announce(byId('last-backup'), lastBackup(nodes.filter(isUp)));

@@ -53,6 +53,13 @@ struct peer_health {
     uint64_t traffic_size, traffic_size_before;
 };
 
+/* Times on this node's clock; 0: none. See member_recovery_point_ms(). */
+struct recovery_point {
+    uint64_t proven_ms;
+    /* Of a report of the leader, which the applied state is not yet known to have passed. */
+    uint64_t sent_ms, arrived_ms;
+};
+
 /* One cause of slowness. */
 struct health_signal {
     struct wait_meter meter;
@@ -73,6 +80,7 @@ struct health_leader {
 };
 
 struct member_health {
+    struct recovery_point recovery_point;
     struct health_signal signals[SLOW_CAUSE_COUNT];
     uint64_t probe_ms;         /* when the next probe of the timers is due */
     uint64_t probing_until_ms; /* until then, probes are frequent */

@@ -2,6 +2,7 @@
 /* Exchanges health reports with the peers, and derives the state of the links from them. */
 #include "node/member/member_health.h"
 #include "node/member/member_internal.h"
+#include "node/member/member_protection.h"
 
 enum {
     HEARD_MS = 2 * MEMBER_PROGRESS_MS, /* a peer that is silent for longer is not reached */
@@ -63,10 +64,52 @@ static void take_echo(struct peer_health *h, const Tidemark__Peer__V1__Health *r
     h->traffic_size = 0;
 }
 
+/* The leader's messages arrive in order. So a commit index that has arrived after a report was also
+ * sent after it. */
+static struct recovery_point settled_point(const struct member *m)
+{
+    struct recovery_point point = m->health.recovery_point;
+    if (point.arrived_ms != 0 && member_age_ms(m) < m->now_ms - point.arrived_ms) {
+        return (struct recovery_point){.proven_ms = point.sent_ms};
+    }
+    return point;
+}
+
+/* The echo of our own clock tells the earliest time at which the report was sent. Release 0.5.0
+ * sends none. */
+static void advance_point(struct member *m, const struct peer *p,
+                          const Tidemark__Peer__V1__Health *report)
+{
+    struct recovery_point *point = &m->health.recovery_point;
+    *point = settled_point(m);
+    if (m->replica == NULL || point->arrived_ms != 0) {
+        return;
+    }
+    bool leads = member_is_leader(m);
+    uint64_t sent_ms = m->now_ms;
+    if (!leads && report != NULL) {
+        sent_ms = report->echo_ms != 0 ? report->echo_ms + report->echo_age_ms : 0;
+    }
+    if (sent_ms != 0 && (leads || replica_status(m->replica).leader == p->id)) {
+        point->sent_ms = sent_ms < m->now_ms ? sent_ms : m->now_ms;
+        point->arrived_ms = m->now_ms;
+    }
+}
+
+uint64_t member_recovery_point_ms(const struct member *m)
+{
+    if (m->replica == NULL || member_is_leader(m)) {
+        return member_age_ms(m);
+    }
+    uint64_t proven_ms = settled_point(m).proven_ms;
+    return proven_ms != 0 ? m->now_ms - proven_ms : UINT64_MAX;
+}
+
 void member_health_take_report(struct member *m, struct peer *p,
                                const Tidemark__Peer__V1__Health *report)
 {
     struct peer_health *h = &p->health;
+    advance_point(m, p, report);
     h->reports = report != NULL && !member_health_is_weakened(m, HEALTH_WEAKEN_REPORTS);
     if (!h->reports) {
         return;

@@ -91,6 +91,7 @@ struct absent_voter {
     uint64_t id;
     uint64_t since_ms;
     bool is_reported;
+    bool is_reported_empty;
 };
 
 struct member_peers {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "node/member/member_internal.h"
+#include "node/member/member_protection.h"
 
 /* A link that is made again, or a pause of this node itself, causes no warning. */
 enum { GRACE_MS = 2 * MEMBER_PROGRESS_MS };
@@ -15,6 +16,39 @@ static struct absent_voter absence_of(const struct member *m, uint64_t id)
         }
     }
     return (struct absent_voter){.id = id, .since_ms = m->now_ms};
+}
+
+bool member_voter_is_empty(const struct member *m, uint64_t id)
+{
+    const struct server *s = configuration_find(&m->configuration, id);
+    if (s == NULL || s->role != SERVER_VOTER || id == member_hard(m)->directory_id ||
+        member_peer_connected(m, id)) {
+        return false;
+    }
+    struct bytes name = bytes_of(s->address, strcspn(s->address, "@"));
+    for (size_t i = 0; i < m->peers.count; i++) {
+        const struct peer *p = &m->peers.items[i];
+        if (p->connected && p->applied_index == 0 && bytes_equal(bytes_str(p->name), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+size_t member_empty_voter_count(const struct member *m)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        count += member_voter_is_empty(m, m->configuration.servers[i].id) ? 1 : 0;
+    }
+    return count;
+}
+
+bool member_lacks_voters(const struct member *m)
+{
+    return m->options.peer_count > 1 &&
+           (m->state == MEMBER_STANDALONE ||
+            (member_is_leader(m) && configuration_voters(&m->configuration) == 1));
 }
 
 static const char *why_absent(const struct member *m, const struct peer *p)
@@ -39,6 +73,14 @@ static bool watch_voter(const struct member *m, struct absent_voter *v)
         v->is_reported = true;
         log_warn(m->log, "node", "voter-lost", "name=%s reason=\"%s\"",
                  member_name_of(m, v->id).text, why_absent(m, p));
+    }
+    if (v->is_reported && !v->is_reported_empty && m->peers.majority_is_lost &&
+        member_voter_is_empty(m, v->id)) {
+        v->is_reported_empty = true;
+        log_warn(m->log, "node", "voter-empty",
+                 "name=%s reason=\"it has come back with an empty data directory; start it on its "
+                 "old volume, or run 'tidemark recover'\"",
+                 member_name_of(m, v->id).text);
     }
     return true;
 }

@@ -7,6 +7,7 @@
 #include "node/archive/archiver.h"
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
+#include "node/member/member_protection.h"
 #include "node/member/tier/member_tier.h"
 
 unsigned member_wal_level(const struct member *m)
@@ -119,6 +120,12 @@ static void put_no_leader(const struct member *m, char *dst, size_t size)
                    voters, voters / 2 + 1);
     size_t used = strlen(dst);
     member_doubt_message(m, dst, size);
+    if (dst[used] == '\0' && here <= voters / 2 && member_empty_voter_count(m) > 0) {
+        (void)snprintf(dst + used, size - used,
+                       "; %zu came back empty and cannot vote: start the missing voters on their "
+                       "old volumes, or run 'tidemark recover'",
+                       member_empty_voter_count(m));
+    }
     /* Nobody tells a node that it was removed. The others just ignore its elections. */
     if (dst[used] == '\0' && here > voters / 2 && member_is_cut_off(m)) {
         (void)snprintf(dst + used, size - used,

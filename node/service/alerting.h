@@ -7,6 +7,8 @@
 #include "base/bytes.h"
 
 struct alerting;
+struct figures;
+struct findings;
 struct service;
 struct service_options;
 struct sql_language_call;
@@ -23,6 +25,8 @@ void alerting_close(struct alerting *a);
 /* Serves a request of alert_report.h. */
 void alerting_respond(struct alerting *a, struct bytes request, struct buf *out);
 void alerting_put_metrics(const struct alerting *a, struct buf *out);
+/* Returns the health checks that fail, borrowed until the next call. NULL: the node is stopping. */
+const struct findings *alerting_findings(struct alerting *a, const struct figures *f);
 /* A warning for the node's status, or "". */
 const char *alerting_warning(const struct alerting *a);
 

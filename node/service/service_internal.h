@@ -252,6 +252,7 @@ void service_end_streams(struct service *s);
 void service_slots_metrics(const struct service *s, struct buf *out);
 void service_series_metrics(const struct service *s, struct buf *out);
 void service_intake_metrics(const struct service *s, struct buf *out);
+void service_protection_metrics(const struct service *s, struct buf *out);
 void service_rollup_metrics(const struct service *s, struct buf *out);
 /* Handles an AlterTableRequest that sets a materialized view's retention. Returns false for any
  * other request, which the caller must then handle. */

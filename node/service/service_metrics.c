@@ -542,7 +542,7 @@ static void put_sql(struct buf *out, const struct service *s)
 
 struct archive_values {
     struct archive_status status;
-    uint64_t on, failing, keep_size;
+    uint64_t on, failing, keep_size, timeout_us;
 };
 
 #define OF_ARCHIVE(field) offsetof(struct archive_values, field)
@@ -568,6 +568,8 @@ static const struct metric archive_metrics[] = {
      false},
     {"tidemark_archive_keep_bytes", METRICS_GAUGE, "The setting archive_keep_size.",
      OF_ARCHIVE(keep_size), false},
+    {"tidemark_archive_timeout_seconds", METRICS_GAUGE, "The setting archive_timeout.",
+     OF_ARCHIVE(timeout_us), true},
     {"tidemark_archive_gaps_total", METRICS_COUNTER, "Gaps in the archive.",
      OF_ARCHIVE(status.gaps.count), false},
     {"tidemark_archive_gap_timestamp_seconds", METRICS_GAUGE,
@@ -584,6 +586,7 @@ static void put_archive(struct buf *out, const struct member *m)
     v.on = v.status.on;
     v.failing = archiver_is_failing(m);
     v.keep_size = (uint64_t)tsdb_setting_value(db, SETTING_KEY_ARCHIVE_KEEP_SIZE);
+    v.timeout_us = (uint64_t)tsdb_setting_value(db, SETTING_KEY_ARCHIVE_TIMEOUT) * 1000;
     put_table(out, archive_metrics, COUNT(archive_metrics), &v);
 }
 
@@ -718,6 +721,7 @@ void service_put_metrics(const struct figures *f, struct actor reader, struct bu
     put_certificates(out, s);
     put_archive(out, s->member);
     put_backup(out, s->member);
+    service_protection_metrics(s, out);
     put_tier(out, s->member);
     service_slots_metrics(s, out);
     service_series_metrics(s, out);

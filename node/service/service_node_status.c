@@ -8,12 +8,15 @@
 
 #include "base/version.h"
 #include "node/archive/archiver.h"
+#include "node/member/member_protection.h"
+#include "node/member/member_settings.h"
 #include "node/member/tier/member_tier.h"
 #include "node/service/alerting.h"
 #include "node/service/readiness.h"
 #include "node/service/service_internal.h"
 #include "node/sql/sql_server.h"
 #include "proto/cluster_version.h"
+#include "proto/findings.h"
 #include "tsdb/state/last_backup.h"
 
 static char *copy_text(struct arena *a, const char *text)
@@ -100,6 +103,8 @@ Tidemark__V1__NodeStatusResponse *service_unreachable_status(const struct member
         new_status(a, id, "", member_addresses_of(m, id), ROLE_UNREACHABLE);
     if (member_is_read_replica(m, id)) {
         r->message = copy_text(a, "this is a read replica, and the voters do not wait for it");
+    } else if (member_voter_is_empty(m, id)) {
+        r->message = copy_text(a, "this voter has come back with an empty data directory");
     }
     return r;
 }
@@ -315,6 +320,8 @@ static Tidemark__V1__ArchiveStatus *archive_status(struct arena *a, const struct
     r->last_time_ms = s.stats.stored_us / 1000;
     r->failures = s.stats.failed_count;
     r->failure = copy_text(a, s.failure);
+    struct tsdb *db = member_tsdb(m);
+    r->timeout_ms = db != NULL ? (uint64_t)tsdb_setting_value(db, SETTING_KEY_ARCHIVE_TIMEOUT) : 0;
     r->gaps = s.gaps.count;
     r->gap_first_index = s.gaps.index_first;
     r->gap_last_index = s.gaps.index_last;
@@ -382,6 +389,37 @@ static void describe_health(struct arena *a, const struct service *service,
     r->security_warning = join_texts(a, service_access_warning(service), expiry.text);
 }
 
+static Tidemark__V1__Finding *copy_finding(struct arena *a, const Tidemark__V1__Finding *f)
+{
+    Tidemark__V1__Finding *r = arena_take(a, sizeof *r);
+    *r = *f;
+    r->name = copy_text(a, f->name);
+    r->summary = copy_text(a, f->summary);
+    r->cure = copy_text(a, f->cure);
+    r->nodes = arena_array(a, f->n_nodes, sizeof *r->nodes);
+    for (size_t i = 0; i < f->n_nodes; i++) {
+        r->nodes[i] = copy_text(a, f->nodes[i]);
+    }
+    return r;
+}
+
+static void describe_protection(struct arena *a, const struct figures *f,
+                                Tidemark__V1__NodeStatusResponse *r)
+{
+    uint64_t point_ms = member_recovery_point_ms(f->service->member);
+    r->recovery_point_known = point_ms != UINT64_MAX;
+    r->recovery_point_seconds = r->recovery_point_known ? (point_ms + 999) / 1000 : 0;
+    r->fsync_off = member_fsync_is_off(f->service->member);
+    const struct findings *found = alerting_findings(f->service->alerting, f);
+    r->examined = found != NULL;
+    if (found != NULL && found->count > 0) {
+        r->findings = arena_array(a, found->count, sizeof(Tidemark__V1__Finding *));
+        for (; r->n_findings < found->count; r->n_findings++) {
+            r->findings[r->n_findings] = copy_finding(a, found->items[r->n_findings]);
+        }
+    }
+}
+
 Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, struct arena *a)
 {
     struct service *service = f->service;
@@ -408,6 +446,7 @@ Tidemark__V1__NodeStatusResponse *service_node_status(const struct figures *f, s
     r->uptime_ms = (io_monotonic_us(service->io) - service->started_us) / 1000;
     describe_program(a, r);
     describe_health(a, service, &s, r);
+    describe_protection(a, f, r);
     r->sql_address = copy_text(a, service->sql_address);
     r->console_url = copy_text(a, service->console_url);
     r->has_users = service->access.gate.users_seen;

@@ -5,7 +5,9 @@
  * the response (service_node_status.c). ClusterStatus also requests the status of every
  * other member over its peer link. */
 #include "node/service/service_internal.h"
+#include "proto/findings.h"
 #include "proto/message.h"
+#include "tsdb/access/access.h"
 
 enum {
     ASK_LIMIT_MS = 2000,
@@ -116,6 +118,39 @@ static bool is_healthy(const Tidemark__V1__NodeStatusResponse *status)
     return status->healthy && !corrupt;
 }
 
+/* Findings are only for admins, as SHOW HEALTH ALERTS is. Returns whether they were removed. */
+static bool withhold_findings(const struct call *c, Tidemark__V1__NodeStatusResponse **nodes,
+                              size_t count)
+{
+    struct access *a = member_access(c->service->member);
+    bool withholds = false;
+    for (size_t i = 0; i < count; i++) {
+        withholds |= nodes[i]->has_users != 0;
+    }
+    if (a != NULL && access_has_users(a)) {
+        withholds = !access_is_admin(a, c->actor);
+    }
+    access_unref(a);
+    for (size_t i = 0; withholds && i < count; i++) {
+        nodes[i]->n_findings = 0;
+        nodes[i]->examined = false;
+    }
+    return withholds;
+}
+
+static void reply_with_findings(struct call *c, Tidemark__V1__ClusterStatusResponse r)
+{
+    struct findings all = {0};
+    r.findings_withheld = withhold_findings(c, r.nodes, r.n_nodes);
+    if (!r.findings_withheld) {
+        findings_merge(&all, r.nodes, r.n_nodes);
+    }
+    r.findings = all.items;
+    r.n_findings = all.count;
+    call_reply_message(c, &r.base);
+    findings_deinit(&all);
+}
+
 static void reply_cluster(struct node_call *n)
 {
     const struct member *m = n->call.service->member;
@@ -141,7 +176,7 @@ static void reply_cluster(struct node_call *n)
         }
     }
     if (n->done == NULL) {
-        call_reply_message(&n->call, &r.base);
+        reply_with_findings(&n->call, r);
         return;
     }
     struct buf encoded = {0};
@@ -185,6 +220,7 @@ static void try_finish(struct node_call *n)
     } else if (n->call.grpc != NULL && grpc_call_pass(n->call.grpc)->probe) {
         call_reply_message(&n->call, &service_identity_status(n->own, &n->arena)->base);
     } else {
+        (void)withhold_findings(&n->call, &n->own, 1);
         call_reply_message(&n->call, &n->own->base);
     }
 }

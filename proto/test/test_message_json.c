@@ -197,3 +197,25 @@ TEST(message_json, cluster_shows_the_logs_of_its_nodes)
     EXPECT_CONTAINS(text, "}],\"healthy\":false");
     buf_deinit(&out);
 }
+
+static bool keeps_only_ranks(const ProtobufCMessageDescriptor *type,
+                             const ProtobufCFieldDescriptor *field)
+{
+    return strcmp(field->name, type == &tidemark__v1__finding__descriptor ? "rank" : "findings") ==
+           0;
+}
+
+TEST(message_json, a_filter_applies_at_every_depth)
+{
+    Tidemark__V1__Finding f = TIDEMARK__V1__FINDING__INIT;
+    Tidemark__V1__Finding *items[] = {&f, &f};
+    Tidemark__V1__ClusterStatusResponse c = TIDEMARK__V1__CLUSTER_STATUS_RESPONSE__INIT;
+    struct buf text = {0};
+    f.rank = 7;
+    c.findings = items;
+    c.n_findings = 2;
+    message_json_put_some(&text, &c.base, keeps_only_ranks);
+    buf_put_u8(&text, 0);
+    EXPECT_STR((const char *)text.data, "{\"findings\":[{\"rank\":7},{\"rank\":7}]}");
+    buf_deinit(&text);
+}
