@@ -366,6 +366,9 @@ int cli_run(const struct cli_command *commands, size_t command_count, int argc, 
 
 const char *cli_argument(const struct cli *cli, size_t i)
 {
+    if (i == 0 && cli->first_argument != NULL) {
+        return cli->first_argument;
+    }
     return i < flag_argument_count(cli->flags) ? flag_argument(cli->flags, i) : NULL;
 }
 

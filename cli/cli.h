@@ -64,6 +64,7 @@ struct cli {
     struct credentials credentials; /* loaded by cli_cluster() */
     flag_environment *environment;  /* reads environment variables; may be NULL */
     bool bad_endpoints;             /* a connection flag, such as --endpoints, is invalid */
+    const char *first_argument; /* borrowed; if not NULL, it replaces that of the command line */
 };
 
 /* The process environment of a run: variables and output streams. */

@@ -187,9 +187,11 @@ services:
     init: true
     environment:
       TIDEMARK_ENDPOINTS: n1:7070,n2:7070,n3:7070
-      BACKUP_TARGET: ${BACKUP_TARGET:-/var/lib/tidemark/current}
+      BACKUP_TARGET: ${BACKUP_TARGET:-}
       BACKUP_OPTIONS: ${BACKUP_OPTIONS:---timeout 10m --keep 7}
       BACKUP_PAUSE: ${BACKUP_PAUSE:-24h}
+      # /var/lib/tidemark/scratch restores each backup there as a test.
+      TIDEMARK_REHEARSE:
       AWS_ACCESS_KEY_ID:
       AWS_SECRET_ACCESS_KEY:
       AWS_REGION:
@@ -197,8 +199,11 @@ services:
     entrypoint: [sh, -uc]
     command:
       - |
+        # A volume of release 0.5.0 keeps its directory.
+        place=/var/lib/tidemark/current
+        [ -d $$place ] || place='/var/lib/tidemark/{cluster}'
         while :; do
-            if tidemark backup "$$BACKUP_TARGET" --verify $$BACKUP_OPTIONS; then
+            if tidemark backup "$${BACKUP_TARGET:-$$place}" --verify $$BACKUP_OPTIONS; then
                 sleep "$$BACKUP_PAUSE"
             else
                 sleep 60

@@ -33,11 +33,14 @@ spec:
           containers:
             - name: backup
               image: tidemark:0.6.0
-              command: [tidemark, backup, "s3://vault/backups", --keep=7, --timeout=10m]
+              command: [tidemark, backup, "s3://vault/backups/{cluster}", --keep=7, --timeout=10m]
               env:
                 - {name: TIDEMARK_ENDPOINTS, value: "tidemark:7070"}
                 - {name: TIDEMARK_CA_FILE, value: /etc/tidemark/tls/ca.crt}
                 - {name: TIDEMARK_TOKEN_FILE, value: /etc/tidemark/backup/token}
+                # "/scratch" restores each backup there as a test. That needs disk space for all
+                # rows, and the memory limit of a node.
+                - {name: TIDEMARK_REHEARSE, value: ""}
                 # Without that key in the secret, the pod's role is used.
                 - {name: AWS_SHARED_CREDENTIALS_FILE, value: /etc/tidemark/backup/credentials}
               resources:
@@ -51,6 +54,7 @@ spec:
               volumeMounts:
                 - {name: tls, mountPath: /etc/tidemark/tls, readOnly: true}
                 - {name: backup, mountPath: /etc/tidemark/backup, readOnly: true}
+                - {name: scratch, mountPath: /scratch}
           # The pod does not get the nodes' key. 288 is the mode 0440.
           volumes:
             - name: tls
@@ -59,3 +63,4 @@ spec:
                 items: [{key: ca.crt, path: ca.crt}]
             - name: backup
               secret: {secretName: tidemark-backup, defaultMode: 288}
+            - {name: scratch, emptyDir: {}}

@@ -111,6 +111,17 @@ static enum cli_exit verify(struct cli *cli, bool prints)
 
 static enum cli_exit run_verify(struct cli *cli)
 {
+    struct err e;
+    bool rehearses = flag_is_set(cli->flags, "rehearse");
+    if (!rehearses && flag_list_count(cli->flags, "archive") > 0) {
+        return cli_usage(
+            cli,
+            "--archive needs --rehearse; 'tidemark archive verify' checks an archive by itself");
+    }
+    if (rehearses && backup_commands_rehearse(cli, false, &e) != ERR_OK) {
+        (void)err_wrap(&e, "the rehearsal failed");
+        return cli_fail(cli, &e);
+    }
     enum cli_exit exit = verify(cli, true);
     if (!object_url_is(cli_argument(cli, 0))) {
         return backup_commands_verify_earlier(cli, exit);
@@ -387,13 +398,19 @@ static bool prunes(const struct cli *cli)
     return flag_is_set(cli->flags, "keep") || flag_list_count(cli->flags, "archive") > 0;
 }
 
-/* Verifies and prunes as requested, and then records the backup. After a failure nothing is
+/* Rehearses, verifies and prunes as requested, and then records the backup. After a failure nothing is
  * recorded, so that the alert for an outdated backup fires. */
 static enum cli_exit conclude(const struct copy *c)
 {
     struct cli *cli = c->progress.cli;
-    bool verifies = flag_switch(cli->flags, "verify");
+    bool verifies = flag_switch(cli->flags, "verify") || flag_is_set(cli->flags, "rehearse");
     struct err e;
+    if (flag_is_set(cli->flags, "rehearse") && backup_commands_rehearse(cli, true, &e) != ERR_OK) {
+        (void)err_wrap(
+            &e,
+            "the backup is copied, but the rehearsal failed, so nothing was pruned or recorded");
+        return cli_fail(cli, &e);
+    }
     if (prunes(cli) && backup_commands_prune(cli, &e) != ERR_OK) {
         (void)err_wrap(&e, "the backup is copied, but verifying or pruning failed");
         return cli_fail(cli, &e);
@@ -472,6 +489,16 @@ static enum cli_exit run_backup(struct cli *cli)
     return exit;
 }
 
+static enum cli_exit expand_and_verify(struct cli *cli)
+{
+    return backup_commands_expand(cli, run_verify);
+}
+
+static enum cli_exit expand_and_backup(struct cli *cli)
+{
+    return backup_commands_expand(cli, run_backup);
+}
+
 static const struct flag_definition backup_flags[] = {
     {.name = "rate",
      .type = FLAG_UINT,
@@ -488,6 +515,11 @@ static const struct flag_definition backup_flags[] = {
     {.name = "verify",
      .type = FLAG_SWITCH,
      .help = "afterwards check every checksum of the backup"},
+    {.name = "rehearse",
+     .type = FLAG_FILE,
+     .value_name = "SCRATCH",
+     .environment = "TIDEMARK_REHEARSE",
+     .help = "afterwards restore the backup and --archive in this directory, and read every row"},
     {.name = "keep",
      .type = FLAG_UINT,
      .value_name = "N",
@@ -501,6 +533,17 @@ static const struct flag_definition backup_flags[] = {
          "afterwards verify, and delete this archive's files from before the oldest kept backup"},
 };
 
+static const struct flag_definition verify_flags[] = {
+    {.name = "rehearse",
+     .type = FLAG_FILE,
+     .value_name = "SCRATCH",
+     .help = "also restore the backup in this directory, and read every row"},
+    {.name = "archive",
+     .type = FLAG_LIST,
+     .value_name = "DIR|URL",
+     .help = "with --rehearse, also replay this archive"},
+};
+
 /* "backup verify" comes first, because the first match wins. */
 static const struct cli_command commands[] = {
     {.path = "backup verify",
@@ -511,7 +554,9 @@ static const struct cli_command commands[] = {
      .summary = "check every checksum of a backup, without a cluster",
      .details = "  Checks all backups of a directory, or one backup in a bucket.\n"
                 "  Exits with 1 if a file is missing or corrupt, and names each such file.",
-     .run = run_verify},
+     .flags = verify_flags,
+     .flag_count = sizeof verify_flags / sizeof verify_flags[0],
+     .run = expand_and_verify},
     {.path = "backup",
      .arguments = "DIR|URL",
      .arguments_min = 1,
@@ -529,10 +574,12 @@ static const struct cli_command commands[] = {
          "  the previous one; 'tidemark backup prune' deletes old ones. The variables AWS_* or\n"
          "  ~/.aws/credentials give the credentials, the region and the endpoint.\n"
          "\n"
+         "  {cluster} in DIR or URL stands for the id of the cluster.\n"
+         "\n"
          "  When all steps have succeeded, the cluster records the backup for its metrics.",
      .flags = backup_flags,
      .flag_count = sizeof backup_flags / sizeof backup_flags[0],
-     .run = run_backup},
+     .run = expand_and_backup},
 };
 
 const struct cli_commands commands_of_backup = CLI_COMMANDS(commands);

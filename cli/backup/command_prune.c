@@ -183,8 +183,8 @@ static enum err_code prune_directory(struct pruning *p, const char *dir, struct 
     return code;
 }
 
-static enum err_code read_header(struct io *io, const char *path, struct archive_header *out,
-                                 struct err *e)
+enum err_code backup_commands_read_header(struct io *io, const char *path,
+                                          struct archive_header *out, struct err *e)
 {
     uint8_t bytes[ARCHIVE_HEADER_SIZE_MAX];
     size_t size = 0;
@@ -213,7 +213,7 @@ static enum err_code prune_file(struct pruning *p, const char *dir, const char *
     }
     enum err_code code = io_join(path, dir, name, e);
     if (code == ERR_OK) {
-        code = read_header(p->io, path, &h, e);
+        code = backup_commands_read_header(p->io, path, &h, e);
     }
     if (code == ERR_OK && h.cluster_id == p->backups.cluster_id) {
         *is_needed = h.range.index_last >= p->backups.index_min;
@@ -320,6 +320,16 @@ static enum cli_exit run_prune(struct cli *cli)
     return prune(&p, &e) == ERR_OK ? print_result(&p) : cli_fail(cli, &e);
 }
 
+static enum cli_exit expand_and_list(struct cli *cli)
+{
+    return backup_commands_expand(cli, run_list);
+}
+
+static enum cli_exit expand_and_prune(struct cli *cli)
+{
+    return backup_commands_expand(cli, run_prune);
+}
+
 static const struct flag_definition prune_flags[] = {
     {.name = "keep",
      .type = FLAG_UINT,
@@ -342,7 +352,7 @@ static const struct cli_command commands[] = {
      .arguments_are_files = true,
      .summary = "list the backups in a bucket or a directory, without a cluster",
      .details = "  The first column names one backup, for 'backup verify' and 'tidemarkd restore'.",
-     .run = run_list},
+     .run = expand_and_list},
     {.path = "backup prune",
      .arguments = "DIR|URL",
      .arguments_min = 1,
@@ -358,7 +368,7 @@ static const struct cli_command commands[] = {
          "    tidemark backup prune s3://vault/backups --keep 7 --archive s3://vault/archive",
      .flags = prune_flags,
      .flag_count = sizeof prune_flags / sizeof prune_flags[0],
-     .run = run_prune},
+     .run = expand_and_prune},
 };
 
 const struct cli_commands commands_of_pruning = CLI_COMMANDS(commands);

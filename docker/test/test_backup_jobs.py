@@ -65,7 +65,9 @@ class Jobs(unittest.TestCase):
         variables = dict(word.split("=") for word in shlex.split(sample, comments=True))
         variables["BACKUP_TARGET"] = str(self.folder / "unit")
         unit = (ROOT / "packaging/tidemark-backup.service.in").read_text()
-        self.job("sh", "-uc", re.search(r"ExecStart=@\w+@/(.*)", unit)[1], **variables)
+        variables[re.search(r"#(\w+REHEARSE)=", sample)[1]] = str(self.folder / "scratch")
+        done = self.job("sh", "-uc", re.search(r"ExecStart=@\w+@/(.*)", unit)[1], **variables)
+        self.assertIn("restored and read", done.stderr)
         record = self.await_record(self.folder / "unit")
         self.assertTrue(record["verified"])
         self.assertAlmostEqual(record["time_ms"] / 1000, time.time(), delta=300)
@@ -99,22 +101,24 @@ class Jobs(unittest.TestCase):
         version = self.job("tidemarkd", "--version").stdout.split()[1]
         self.assertEqual(container["image"], f"tidemark:{version}")
         usage = self.job("tidemark", "help", "--all").stdout
+        usage += self.job("tidemark", "backup", "--help").stdout
         for variable in container["env"]:
             self.assertTrue(variable["name"] in usage or variable["name"].startswith("AWS_"))
+        place = f"s3://vault/backups/{self.nodes.status()['cluster_id']}"
         for _ in range(8):
             messages = self.job(*container["command"]).stderr
         self.assertIn("verified and kept: 7, removed: 1", messages)
-        listed = self.job("tidemark", "backup", "list", "s3://vault/backups", "--format=json")
+        listed = self.job("tidemark", "backup", "list", place, "--format=json")
         self.assertEqual(len(json.loads(listed.stdout)["backups"]), 7)
-        record = self.await_record("s3://vault/backups")
+        record = self.await_record(place)
 
         objects = self.cloud.objects["vault"]
         for key, (content, created) in list(objects.items()):
             if "part-" in key:
                 objects[key] = (bytes(len(content)), created)
         self.assertIn("verifying or pruning failed", self.job(*container["command"], code=1).stderr)
-        self.job("tidemark", "backup", "s3://vault/backups", "--verify", code=1)
-        self.assertEqual(self.await_record("s3://vault/backups"), record)
+        self.job("tidemark", "backup", place, "--verify", code=1)
+        self.assertEqual(self.await_record(place), record)
 
     def test_the_right_allows_nothing_else_and_ends_with_its_revocation(self):
         self.assertIn("backup,false,BACKUP,,", self.nodes.run("user", "list").stdout)

@@ -40,6 +40,7 @@ struct archive_replay_options {
     struct archive_shelf shelf;
     struct restore_target target;
     struct archive_timeline_choice timeline;
+    bool is_trial; /* the caller should use restore_try() */
     /* Called after each file. May be NULL. */
     void (*progress)(void *context, const struct archive_replay_progress *progress);
     void *context;

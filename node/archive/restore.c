@@ -93,6 +93,8 @@ static enum err_code restore(const struct salvage_options *options, struct repla
     if (replay->failed) {
         buf_printf(text, "%s is incomplete, and no node starts on it; delete it before a retry\n",
                    options->to);
+    } else if (code == ERR_CORRUPT && replay->options.is_trial) {
+        return err_wrap(e, "the backup is corrupt");
     } else if (code == ERR_CORRUPT) {
         return err_wrap(
             e, "the backup is corrupt (delete %s; 'tidemarkd salvage' can take the intact parts)",

@@ -16,4 +16,12 @@ MUST_CHECK enum err_code restore_run(const struct salvage_options *options,
                                      const struct archive_replay_options *archive, struct buf *text,
                                      struct err *e);
 
+/* Restores into a subfolder of options->to, opens the result and reads all its rows, and deletes the
+ * subfolder. It uses no object store for cold parts. The last line of 'text' is then "hash HEX".
+ * Two trials that end at the same entry of one history have the same hash. ERR_STATE: another trial
+ * uses the directory. 'local' deletes the folder, even if options->io has failed for good. */
+MUST_CHECK enum err_code restore_try(const struct salvage_options *options,
+                                     const struct archive_replay_options *archive, struct io *local,
+                                     struct buf *text, struct err *e);
+
 #endif

@@ -9,7 +9,7 @@
 #include "proto/archive_event.h"
 #include "sql/types/sql_time.h"
 
-enum { FLAG_ARCHIVE, FLAG_COMMAND, FLAG_TIMELINE };
+enum { FLAG_ARCHIVE, FLAG_COMMAND, FLAG_TIMELINE, FLAG_TRIAL };
 
 static const struct restore_flag flags[] = {
     [FLAG_ARCHIVE] = {"archive", "DIR",
@@ -24,6 +24,10 @@ static const struct restore_flag flags[] = {
                        "follow a cluster that was restored earlier: latest, N or N-CLUSTER; by "
                        "default current, the timeline of the backup",
                        RESTORE_TO_END},
+    [FLAG_TRIAL] = {"trial", "",
+                    "restore into a folder below NEWDIR, read every row, print their hash, and "
+                    "delete the folder; ignores --object-store",
+                    RESTORE_TO_END},
     {"target-time", "TIME",
      "keep what was committed up to this time, such as '2026-03-01 14:30:00+01'; UTC by default",
      RESTORE_TO_TIME},
@@ -146,6 +150,13 @@ enum err_code restore_flags_take(int *argc, const char **argv, struct archive_re
             continue;
         }
         const char *value = strchr(argv[i], '=');
+        if (flag == &flags[FLAG_TRIAL]) {
+            if (value != NULL) {
+                return err_set(e, ERR_INVALID, "--trial takes no value");
+            }
+            out->is_trial = true;
+            continue;
+        }
         if (value != NULL) {
             value++;
         } else if (i + 1 < *argc) {

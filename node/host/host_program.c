@@ -292,6 +292,11 @@ static enum err_code copy_from(struct bucket_io *buckets, const struct salvage_o
         bucket_io_attach_backup(buckets, options->from, e) != ERR_OK) {
         return e->code;
     }
+    if (archive != NULL && archive->is_trial) {
+        enum err_code tried = restore_try(options, archive, archive->shelf.io, text, e);
+        return bucket_io_check(buckets, e) == ERR_OK ? tried
+                                                     : err_wrap(e, "cannot read the bucket");
+    }
     enum err_code code = archive != NULL ? restore_run(options, archive, text, e)
                                          : salvage_run(options, &figures, text, e);
     if (bucket_io_check(buckets, e) != ERR_OK) {
@@ -311,7 +316,7 @@ static int salvage(const struct host_program *program, const struct config *conf
     struct object_store *store = s3_store_open(&sources);
     store->patience = (struct object_patience){.retry_ms = STORE_RETRY_MS, .retrying = show_retry};
     struct bucket_io *buckets = bucket_io_open(store);
-    archive.progress = show_replay;
+    archive.progress = archive.is_trial && !display.terminal ? NULL : show_replay;
     archive.context = &display;
     struct salvage_options options = {
         .io = bucket_io_io(buckets),

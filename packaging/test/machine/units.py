@@ -20,6 +20,7 @@ class UnitTest(GuestTest):
 
     def setUp(self) -> None:
         self.guest.run("cp /usr/share/tidemark/{*.toml,backup.env} /etc/tidemark")
+        self.guest.run("sed -i s/{cluster}/current/ /etc/tidemark/backup.env")
 
     def tearDown(self) -> None:
         self.guest.run(f"""
