@@ -271,6 +271,10 @@ static void end_with(struct grpc_call *call, enum grpc_status status, const char
         status == GRPC_OUT_OF_RANGE || status == GRPC_UNIMPLEMENTED) {
         call_report_refusal(call, is_denied);
     }
+    if (status == GRPC_PERMISSION_DENIED && call->server != NULL && call->method != NULL) {
+        guard_report_forbidden(call->server->options.guard,
+                               &(struct guard_refusal){.path = call->method->path, .grpc = call});
+    }
     call_set_state(call, CALL_ENDED);
     call->status = status;
     if (message != NULL) {

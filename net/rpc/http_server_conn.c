@@ -126,6 +126,10 @@ static void report_refusal(const struct http_conn *c, enum http_status status)
     bool is_denied = status == HTTP_UNAUTHORIZED || status == HTTP_FORBIDDEN;
     bool is_invalid = status == HTTP_BAD_REQUEST || status == HTTP_NOT_FOUND ||
                       status == HTTP_CONTENT_TOO_LARGE || status == HTTP_UNSUPPORTED_MEDIA_TYPE;
+    if (status == HTTP_FORBIDDEN && r != NULL && r->route != NULL) {
+        guard_report_forbidden(c->server->options.guard,
+                               &(struct guard_refusal){.path = r->route->path, .http = r});
+    }
     if ((is_denied || is_invalid) && r != NULL && r->route != NULL) {
         guard_report(
             c->server->options.guard, &r->pass,

@@ -41,3 +41,10 @@ void guard_report(const struct request_guard *guard, struct guard_pass *pass,
         guard->refused(guard->context, r);
     }
 }
+
+void guard_report_forbidden(const struct request_guard *guard, const struct guard_refusal *r)
+{
+    if (guard != NULL && guard->forbidden != NULL) {
+        guard->forbidden(guard->context, r);
+    }
+}

@@ -90,6 +90,8 @@ struct request_guard {
     void *context;
     /* Called when the server, the guard or the handler has rejected a request. May be NULL. */
     void (*refused)(void *context, const struct guard_refusal *r);
+    /* Called for every 403 or PERMISSION_DENIED, even if the handler reports it. May be NULL. */
+    void (*forbidden)(void *context, const struct guard_refusal *r);
 };
 
 /* These map a rejecting verdict to a status. It must not be GUARD_ADMIT or GUARD_WAIT. */
@@ -99,6 +101,8 @@ enum http_status guard_http_status(enum guard_verdict verdict);
 /* Calls refused(), once for a request. 'guard' may be NULL. */
 void guard_report(const struct request_guard *guard, struct guard_pass *pass,
                   const struct guard_refusal *r);
+/* Calls forbidden(). 'guard' may be NULL. */
+void guard_report_forbidden(const struct request_guard *guard, const struct guard_refusal *r);
 
 /* Whether a connection with this login number must still log in. 'guard' may be NULL. */
 bool guard_is_stranger(const struct request_guard *guard, uint64_t login);

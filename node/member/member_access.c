@@ -2,9 +2,11 @@
 /* Checks the rights of requests that reach the member, and writes the audit log. */
 #include "node/member/member_access.h"
 
+#include "base/text/quote.h"
 #include "node/member/member_internal.h"
 #include "tsdb/access/command_rights.h"
 #include "tsdb/catalog/catalog.h"
+#include "tsdb/settings/settings.h"
 
 struct access *member_access(const struct member *m)
 {
@@ -13,7 +15,7 @@ struct access *member_access(const struct member *m)
 }
 
 static void log_action(const struct member *m, const struct access *a, struct actor actor,
-                       struct buf *action, bool allowed)
+                       struct buf *action, bool allowed, const char *more)
 {
     if (action->size == 0) {
         return;
@@ -23,9 +25,23 @@ static void log_action(const struct member *m, const struct access *a, struct ac
         uint8_t c = action->data[i];
         action->data[i] = c == '"' || c == '\\' || c == 0 ? (uint8_t)'?' : c;
     }
-    log_info(m->log, "access", "audit", "user=%s action=\"%.*s\" allowed=%s",
+    log_info(m->log, "access", "audit", "user=%s action=\"%.*s\" allowed=%s%s",
              access_actor_name(a, actor), (int)action->size, (const char *)action->data,
-             allowed ? "yes" : "no");
+             allowed ? "yes" : "no", more);
+}
+
+/* A setting of free text, such as archive_command, may hold a secret. */
+static void put_new_value(const struct command *command, struct buf *out)
+{
+    struct setting_change change;
+    size_t i = 0;
+    if (command->kind == COMMAND_SET_SETTING &&
+        settings_read_change(command->body, &change, NULL) == ERR_OK &&
+        settings_find(change.name, &i, NULL) == ERR_OK && settings_at(i)->type != SETTING_TEXT) {
+        buf_printf(out, " value=\"");
+        quote_put_logged(out, change.reset ? bytes_str("default") : change.value);
+        buf_put_u8(out, '"');
+    }
 }
 
 static void log_command(const struct member *m, const struct access *a, struct actor actor,
@@ -35,16 +51,20 @@ static void log_command(const struct member *m, const struct access *a, struct a
     struct buf action = {0};
     /* Suppresses repeated lines, since one statement may have several steps for a table. */
     struct buf last = {0};
+    struct buf value = {0};
+    put_new_value(command, &value);
+    buf_put_u8(&value, 0);
     for (size_t at = 0; command_rights_describe(catalog, command, &at, &action);) {
         if (!bytes_equal(buf_bytes(&action), buf_bytes(&last))) {
             buf_reset(&last);
             buf_put_bytes(&last, buf_bytes(&action));
-            log_action(m, a, actor, &action, allowed);
+            log_action(m, a, actor, &action, allowed, (const char *)value.data);
         }
         buf_reset(&action);
     }
     buf_deinit(&action);
     buf_deinit(&last);
+    buf_deinit(&value);
     catalog_unref(catalog);
 }
 
@@ -97,7 +117,7 @@ static bool admit(struct member *m, rights_check *need, const char *action, cons
         code = need(a, r->actor, action, &e);
         struct buf text = {0};
         buf_printf(&text, "%s%s%s", action, object[0] != '\0' ? " " : "", object);
-        log_action(m, a, r->actor, &text, code == ERR_OK);
+        log_action(m, a, r->actor, &text, code == ERR_OK, "");
         buf_deinit(&text);
     }
     access_unref(a);

@@ -47,6 +47,7 @@ static void serve(struct grpc_call *grpc, struct bytes message, void *context)
     if (!m->checks_readiness && !service_is_ready(route->service, grpc)) {
         return;
     }
+    service_audit_call(route->service, grpc, message);
     if (m->serve != NULL) {
         m->serve(grpc, message, route->service);
     } else {

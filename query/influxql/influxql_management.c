@@ -5,6 +5,7 @@
 #include "influxql/influxql_answer.h"
 #include "influxql/influxql_hooks.h"
 #include "proto/command.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_backend.h"
 #include "tsdb/catalog/policy_links.h"
 
@@ -19,6 +20,19 @@ struct planned {
 static struct access *access_of(const struct sql_backend *b)
 {
     return b->access != NULL ? b->access(b->self, NULL) : NULL;
+}
+
+static void audit(const struct sql_backend *b, const struct influx_query *q, bool is_allowed)
+{
+    static const char *const actions[] = {
+        [INFLUX_CREATE_DATABASE] = "CREATE DATABASE",
+        [INFLUX_DROP_DATABASE] = "DROP DATABASE",
+        [INFLUX_SHOW_DATABASES] = "SHOW DATABASES",
+        [INFLUX_CREATE_POLICY] = "CREATE RETENTION POLICY",
+        [INFLUX_ALTER_POLICY] = "ALTER RETENTION POLICY",
+        [INFLUX_SHOW_POLICIES] = "SHOW RETENTION POLICIES",
+    };
+    sql_audit_action(b, q->database, actions[q->statement], is_allowed);
 }
 
 enum err_code influxql_admit_management(const struct sql_language_call *call,
@@ -37,6 +51,9 @@ enum err_code influxql_admit_management(const struct sql_language_call *call,
     struct access *a = access_of(call->backend);
     enum err_code code = influx_plan_check(a, call->backend->actor, q, e);
     access_unref(a);
+    if (code == ERR_PERMISSION) {
+        audit(call->backend, q, false);
+    }
     return code;
 }
 
@@ -97,6 +114,9 @@ enum err_code influxql_manage(const struct sql_backend *b, const struct influx_q
     if (code == ERR_OK && out->has_proposed && q->statement == INFLUX_DROP_DATABASE &&
         influxql_hooks()->forget != NULL) {
         influxql_hooks()->forget(b, q->database);
+    }
+    if (out->has_proposed || code == ERR_PERMISSION) {
+        audit(b, q, code != ERR_PERMISSION);
     }
     out->warning = code == ERR_OK ? p.plan.warning : NULL;
     deinit_planned(&p);

@@ -3,6 +3,7 @@
  * tests may include this header.
  *
  *   service_access.c  the guard of both servers, and what the status says about logins
+ *   service_audit.c   the audit log of gRPC calls and HTTP requests
  *   service_guard.c   the verdict on one request
  *   service_users.c   the Admin methods for users, grants and tokens
  *
@@ -55,5 +56,10 @@ struct certificate_expiry service_certificate_expiry(const struct service *s);
 
 /* The callbacks of struct request_guard. Their context is the service. */
 struct request_guard service_guard_of(struct service *s);
+
+/* Logs an admitted call, if it may destroy data or change a definition. */
+void service_audit_call(const struct service *s, const struct grpc_call *call,
+                        struct bytes message);
+void service_audit_refusal(void *service, const struct guard_refusal *r);
 
 #endif

@@ -169,5 +169,6 @@ static bool demands_login(void *context)
 
 struct request_guard service_guard_of(struct service *s)
 {
-    return (struct request_guard){admit, permit, review, demands_login, s, service_account_refusal};
+    return (struct request_guard){
+        admit, permit, review, demands_login, s, service_account_refusal, service_audit_refusal};
 }

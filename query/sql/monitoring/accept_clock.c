@@ -3,6 +3,7 @@
  * their time. */
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/functions/sql_function.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_backend.h"
 #include "sql/session/sql_figures.h"
 #include "sql/session/sql_statement_kind.h"
@@ -61,6 +62,7 @@ static bool accept_clock(struct sql_call *call)
         !sql_figures_read(c, SQL_FIGURES_CLOCK, &clock)) {
         return false;
     }
+    sql_audit_call(call->context, call->function->name);
     if (propose(b, clock.voters_ms, &e) != ERR_OK || b->pin(b->self, false, &v, &e) != ERR_OK) {
         return sql_fail_with(c, &e);
     }

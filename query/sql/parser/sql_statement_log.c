@@ -118,3 +118,21 @@ void sql_statement_log(const struct log *log, const struct sql_logged_statement 
     }
     buf_deinit(&pairs);
 }
+
+void sql_statement_log_audit(const struct log *log, const struct sql_audit_line *line)
+{
+    struct buf pairs = {0};
+    put_pair(&pairs, "user", bytes_str(line->user));
+    put_pair(&pairs, "address", bytes_str(line->address));
+    buf_printf(&pairs, " allowed=%s", line->is_allowed ? "yes" : "no");
+    if (line->sqlstate != NULL) {
+        put_pair(&pairs, "sqlstate", bytes_str(line->sqlstate));
+    }
+    if (line->database[0] != '\0') {
+        put_pair(&pairs, "database", bytes_str(line->database));
+    }
+    put_pair(&pairs, "action", line->action); /* last, because a long line is truncated */
+    buf_put_u8(&pairs, 0);
+    log_info(log, "access", "audit", "%s", (const char *)pairs.data + 1);
+    buf_deinit(&pairs);
+}

@@ -32,4 +32,15 @@ void sql_statement_log(const struct log *log, const struct sql_logged_statement 
 /* Whether the text contains "password", ignoring case. */
 bool sql_mentions_password(struct bytes text);
 
+/* The event "audit" of the node that serves a client, in any protocol. */
+struct sql_audit_line {
+    const char *user, *address;
+    const char *database; /* may be "" */
+    struct bytes action;  /* must hold no secret and no stored value */
+    bool is_allowed;
+    const char *sqlstate; /* of a statement that has failed; else NULL */
+};
+
+void sql_statement_log_audit(const struct log *log, const struct sql_audit_line *line);
+
 #endif

@@ -8,6 +8,7 @@
 #include "sql/core/sql_remarks.h"
 #include "sql/planner/sql_plan.h"
 #include "sql/session/session_state.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_skipped_times.h"
 #include "tsdb/catalog/catalog.h"
@@ -308,6 +309,7 @@ bool sql_portal_start(struct sql_portal *portal)
         attempt(portal);
     }
     sql_transaction_end_statement(x->transaction);
+    sql_audit_statement(portal);
     if (x->context->skipped.is_stored && !sql_failed(x->context)) {
         warn_of_skipped_time(x);
     }

@@ -12,6 +12,7 @@
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_account.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_single_statement.h"
 #include "sql/types/sql_encoding.h"
 #include "tsdb/access/access_limits.h"
@@ -276,6 +277,7 @@ bool sql_request_end(struct sql_request *r)
     sql_transaction_warn_of_losses(s->transaction);
     if (!ok) {
         prefer_earlier_error(r);
+        sql_audit_refusal(s, r->parsed, &r->context.error);
         sql_account_failure(s, r->parsed, &r->context.error);
         sql_session_release_lone(s);
         sql_slot_advances_clear(&s->slot_advances);
@@ -388,6 +390,7 @@ struct sql_session *sql_session_open(const struct sql_backend *backend,
     struct sql_request r;
     sql_request_begin(&r, s);
     if (!sql_session_configure(s, &r.context, parameters, count)) {
+        sql_audit_refusal(s, NULL, &r.context.error);
         report(s, "FATAL", &r.context.error, r.text, NULL);
         sql_context_deinit(&r.context);
         sql_session_close(s);

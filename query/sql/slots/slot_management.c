@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that create, advance and drop replication slots, and pg_replication_slots. */
 #include "sql/catalog/sql_virtual.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_figures.h"
 #include "sql/slots/slot_calls.h"
 #include "tsdb/view.h"
@@ -60,6 +61,7 @@ static bool drop_slot(struct sql_call *call)
 {
     uint64_t lsn = 0;
     const struct slot_change change = {.action = SLOT_DROP, .name = sql_text_arg(call, 0)};
+    sql_audit_call(call->context, call->function->name);
     return change_slot(call->context, &change, &lsn) && sql_return_text(call, bytes_str(""));
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tier_now() and tier_dismiss_claim(). The leader does the work of both. */
 #include "sql/functions/sql_function.h"
+#include "sql/session/sql_audit.h"
 #include "sql/session/sql_figures.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/tsdb_tier.h"
@@ -90,6 +91,7 @@ static bool dismiss_claim(struct sql_call *call)
     struct bytes text = *call->args[0].text;
     struct sql_tier_call request = {.action = SQL_TIER_DISMISS};
     size_t count = 0;
+    sql_audit_call(call->context, call->function->name);
     for (; count < text.size && bytes_hex_digit(text.data[count]) >= 0; count++) {
         request.claim = request.claim << 4 | (uint64_t)bytes_hex_digit(text.data[count]);
     }
