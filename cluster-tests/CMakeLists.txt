@@ -39,6 +39,8 @@ cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_COD
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(descriptors operations/descriptors.py)
 cluster_python_test(shared_address operations/shared_address.py)
+cluster_python_test(doctor operations/doctor.py CLASSES Secured)
+cluster_python_test(doctor operations/doctor.py LABELS nightly CLASSES Faults ThrottledLink)
 cluster_python_test(drill operations/drill.py BUSY)
 cluster_python_test(transfers operations/transfers.py BUSY SKIP_CODE)
 cluster_python_test(transfers.full operations/transfers.py BUSY SKIP_CODE LABELS nightly
@@ -97,6 +99,8 @@ if(NOT TIDEMARK_SANITIZE)
 endif()
 cluster_python_test(ordinary.recovery backup/ordinary_recovery.py)
 cluster_python_test(parquet_readers backup/parquet_readers.py SKIP_CODE)
+cluster_python_test(rehearsal backup/rehearsal.py CLASSES Directory)
+cluster_python_test(rehearsal backup/rehearsal.py LABELS nightly CLASSES Bucket)
 cluster_python_test(restore backup/restore_statement.py ARGS OneNode Corruption)
 cluster_python_test(restore.more backup/restore_statement.py BUSY LABELS cluster nightly
     CLASSES ThreeNodes Limits Retention RetentionOnThree Buckets BucketsOnThree)
@@ -202,6 +206,7 @@ cluster_python_test(features.paired features/features.py SKIP_CODE
 
 # Security
 cluster_c_test(cluster-tests.input security/input.c BUSY)
+cluster_python_test(audit_log security/audit_log.py)
 cluster_python_test(erasure security/erasure.py LONG)
 cluster_python_test(ended-rewrite sql/sql_ended_rewrite.py LABELS nightly)
 cluster_python_test(login security/test_login.py BUSY SKIP_CODE CLASSES Rights Migration)
