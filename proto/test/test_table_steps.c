@@ -64,7 +64,7 @@ TEST(table_steps, an_action_of_a_later_release_is_refused)
     struct table_control k;
     EXPECT_OK(table_control_read(bytes_str("\x18\x06"), &k, NULL));
     EXPECT(k.action == CONTROL_BEGIN_FILLING);
-    EXPECT(table_control_read(bytes_str("\x18\x08"), &k, NULL) == ERR_INVALID);
+    EXPECT(table_control_read(bytes_str("\x18\x09"), &k, NULL) == ERR_INVALID);
 }
 
 TEST(table_steps, they_are_steps_of_a_transaction)
