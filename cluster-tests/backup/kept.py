@@ -154,7 +154,7 @@ class Standalone(Case):
     def test_the_copied_history_of_a_rewrite_needs_no_quota(self):
         self.create_history()
         self.assertEqual(self.sql("ALTER DATABASE defaultdb SET max_series = 2",
-                                  "ALTER TABLE t ALTER v TYPE int8",
+                                  "ALTER TABLE t ALTER v TYPE float8",
                                   "SELECT sum(v) FROM t WHERE ts > '-infinity'"), [(3,)])
 
     def create_history(self):
