@@ -288,6 +288,17 @@ class Keep(fixture.ClientTest):
         self.assertNotIn("have expired", self.messages("RESTORE TABLE water"))
         self.assertEqual(self.query(total), "200")
 
+    def test_a_delete_and_a_database_say_which_history_they_remove(self):
+        self.query(f"ALTER DATABASE {self.database} {KEEP}")
+        self.fill()
+        expire(self.cluster, self.node, self.database)
+        delete = "DELETE FROM air WHERE room = 'ERASEDROOM'"
+        self.assertIn('removes history of 1 series of "air"', self.messages(delete))
+        self.assertEqual(self.messages(delete), "")
+        self.assertIn('removes history of all series of "air"', self.messages("DELETE FROM air"))
+        self.assertRegex(self.messages(f"ALTER DATABASE {self.database} DROP HISTORY"),
+                         r'table "water" is removed. This affects \d+ frozen buckets')
+
     def test_whatever_removes_history_counts_it_and_keeps_a_checkpoint(self):
         keep = "KEEP ROWS FOR 100y, 1h FOREVER"
         for name, change, cause in (

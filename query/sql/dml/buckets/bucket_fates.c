@@ -34,6 +34,7 @@ static void remove_history(struct sql_execution *x, const struct table *t, struc
 struct deleted_series {
     struct sql_earlier_changes *earlier; /* may be NULL */
     struct buf keys;
+    size_t count;
 };
 
 /* The DELETE skips the rows of a series that an earlier WITH item has updated, and so its history. */
@@ -43,7 +44,26 @@ static void put_keys(void *deleted, const struct series *const *series, size_t c
     for (size_t i = 0; i < count; i++) {
         if (!sql_earlier_changes_have_series(d->earlier, series[i]->key)) {
             rollup_change_put_key(&d->keys, series[i]->key);
+            d->count++;
         }
+    }
+}
+
+static void tell_of_removal(struct sql_execution *x, const struct sql_frozen_selection *r,
+                            const char *series, struct time_range times)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(sql_view_catalog(x->view), r->table, levels);
+    bool removes = false;
+    for (size_t i = 0; i < count && !removes && sql_class_may_see(x->context, r->table); i++) {
+        const struct time_range starts = history_starts_within(levels[i], times);
+        removes = starts.first <= starts.last && sql_frozen_reaches(x, r, levels[i]);
+    }
+    if (removes) {
+        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+                           "the delete also removes history of %s series of \"%.63s\". To undo "
+                           "that with RESTORE, see SHOW CHECKPOINTS",
+                           series, r->table->name);
     }
 }
 
@@ -64,6 +84,7 @@ static bool delete_history(struct sql_execution *x, const struct sql_frozen_sele
     if (selects_any && !sql_failed(x->context) &&
         sql_transaction_await_open(x->transaction, x->context, r->table)) {
         remove_history(x, r->table, times, buf_bytes(&d.keys));
+        tell_of_removal(x, r, lists_series ? sql_printf(x->arena, "%zu", d.count) : "all", times);
     }
     sql_earlier_changes_close(d.earlier);
     buf_deinit(&d.keys);
