@@ -7,6 +7,7 @@
 import itertools
 import shutil
 import signal
+import struct
 import subprocess
 import tempfile
 import unittest
@@ -140,6 +141,20 @@ class Gaps(unittest.TestCase):
         self.assertEqual(self.run_all(
             "CREATE TABLE old AS SELECT time_bucket('1d', ts) b, k, sum(v) n FROM t GROUP BY 1, 2",
             "REFRESH MATERIALIZED VIEW days LOAD FROZEN FROM old", "TABLE days"), "")
+
+    def test_load_history_takes_the_gaps_of_its_view(self):
+        load = "ALTER TABLE t LOAD HISTORY FROM days"
+        self.run_all(VIEW.format("sum(v)"), "SELECT drop_chunks('t', timestamptz '2025-01-04')")
+        self.run_all(load)
+        self.assertIsNone(self.gaps())
+        # As in a dump: RESTORE has left rows out before 4 January (rollup_coverage.h).
+        record = b"G\0\0\6\0\0\0" + struct.pack("<Qqq", 0, -2**63, 1735948800 * 10**6 - 1)
+        insert = 'INSERT INTO days ("stored buckets") VALUES (%s)'
+        self.assertRaisesRegex(psycopg.Error, "malformed", self.connection.execute, insert,
+                               [record[:-1]])
+        self.connection.execute(insert, [record])
+        self.run_all(load)
+        self.assertIn("lacks rows before 2025-01-04", self.warning("count(*)"))
 
     @unittest.skipUnless(shutil.which("pg_dump"), "pg_dump is not installed")
     def test_a_restart_an_export_and_a_dump_preserve_the_gaps(self):

@@ -7,6 +7,7 @@
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/ended/series_cursor.h"
+#include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -34,6 +35,17 @@ static struct table *widen_view(const struct load *l, const struct table *level)
     return widened;
 }
 
+/* What the view lacks because it is younger than the history is no gap of that history. */
+static void carry_gaps(const struct load *l, struct bucket_writer *w, struct time_range times)
+{
+    struct history_gaps all = history_gaps_of(l->v, l->view, times);
+    for (const struct rollup_gap *gap; (gap = history_gaps_next(&all)) != NULL;) {
+        if (gap->cause != GAP_LATER_VIEW) {
+            bucket_writer_put_gap(w, l->table, gap, false);
+        }
+    }
+}
+
 /* Freezes the level up to 'end', which is the start of a bucket. */
 static void load_level(const struct load *l, const struct table *level, int64_t end)
 {
@@ -53,6 +65,7 @@ static void load_level(const struct load *l, const struct table *level, int64_t 
                             .raises_boundary = true};
     bucket_walk_init(&source, c, l->v, widened, l->view->id);
     bucket_walk_init(&k.own, c, l->v, level, level->id);
+    carry_gaps(l, &k.writer, times);
     struct series_cursor *all = series_cursor_open(l->v, l->table, series_all());
     for (const struct series *s; sql_continue(c) && (s = series_cursor_next(all)) != NULL;) {
         bucket_walk_begin(&source, s, times);
