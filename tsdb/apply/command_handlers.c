@@ -20,6 +20,7 @@
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/apply/tag_change.h"
 #include "tsdb/catalog/active_series.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/effect/effect.h"
 #include "tsdb/rollup/rollup_apply.h"
@@ -340,6 +341,15 @@ static enum err_code apply_nodes(struct command_run *r, struct err *e)
     return code;
 }
 
+static void upgrade_history(struct tsdb *db, uint64_t index)
+{
+    struct catalog *upgraded = history_upgrade(db->versions.current->catalog);
+    if (upgraded != NULL) {
+        /* After a refusal, a level gets its measures with the next change of its table. */
+        (void)!definitions_install(db, upgraded, index, NULL);
+    }
+}
+
 static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
 {
     struct tsdb *db = r->db;
@@ -355,6 +365,9 @@ static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
     versions_put(&db->versions, v);
     if (tsdb_cluster_version(db) < CLUSTER_VERSION_4) {
         db->part_format_index = r->result->index;
+    }
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_6 && version >= CLUSTER_VERSION_6) {
+        upgrade_history(db, r->result->index);
     }
     atomic_store(&db->cluster_version_index, r->result->index);
     atomic_store(&db->cluster_version, version);

@@ -48,7 +48,7 @@ enum {
 /* PostgreSQL type OIDs. Varchar is the only declared type that a write request can be checked
  * against. Its type modifier is its length plus DECLARED_LENGTH_BIAS. */
 enum { DECLARED_VARCHAR = 1043, DECLARED_TIMESTAMPTZ = 1184, DECLARED_LENGTH_BIAS = 4 };
-enum { DECLARED_DATE = 1082 };
+enum { DECLARED_DATE = 1082, DECLARED_NUMERIC = 1700 };
 
 enum identity { IDENTITY_NONE, IDENTITY_BY_DEFAULT, IDENTITY_ALWAYS };
 

@@ -91,7 +91,7 @@ static enum err_code insert_levels(struct catalog *c, const struct table *t,
     uint64_t parent_id = 0;
     enum err_code code = ERR_OK;
     for (size_t i = 0; i < t->declared.history.level_count && code == ERR_OK; i++) {
-        struct table *view = history_level_new(t, i, model);
+        struct table *view = history_level_new(t, i, model, c->cluster_version);
         if (*old != NULL && (*old)->declared.rollup.width == view->declared.rollup.width) {
             take_buckets(view, *old++);
         } else {
@@ -197,6 +197,33 @@ enum err_code history_follow(struct catalog *c, const struct table *removed,
         code = inherit(c, &added, e);
     }
     return code == ERR_OK ? replace_levels(c, removed, added, e) : code;
+}
+
+static bool keeps_long_numeric(const struct table *t)
+{
+    bool keeps = false;
+    for (size_t i = 1; table_has_history(t) && !t->declared.is_filling && i < t->column_count;
+         i++) {
+        keeps |= column_is_long_numeric(&t->columns[i]) && !t->columns[i].declared.lacks_history;
+    }
+    return keeps;
+}
+
+struct catalog *history_upgrade(const struct catalog *c)
+{
+    struct catalog *n = NULL;
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        const struct table *t = catalog_table(c, i);
+        if (!keeps_long_numeric(t)) {
+            continue;
+        }
+        n = n != NULL ? n : catalog_copy(c);
+        if (replace_levels(n, t, t, NULL) != ERR_OK) {
+            catalog_unref(n);
+            return NULL;
+        }
+    }
+    return n;
 }
 
 /* --- the policy of a database --- */

@@ -11,6 +11,7 @@
  *   a number                    SUM, MIN, MAX, FIRST, LAST; also DROPS in the tables of metrics
  *   a boolean or a timestamp    MIN, MAX, FIRST, LAST
  *   a string                    COUNT, FIRST, LAST
+ *   a long numeric              those of a string; from cluster version 6 on, also SUM, MIN, MAX
  *
  * Any thread. */
 #ifndef TIDEMARK_TSDB_CATALOG_HISTORY_H
@@ -20,11 +21,20 @@
 
 enum { HISTORY_WORD_ID_FIRST = 2 }; /* follows the start and the row count of a bucket */
 
+/* Whether the column has numbers as text (tsdb/core/long_numeric.h). */
+static inline bool column_is_long_numeric(const struct column *c)
+{
+    return c->type == VALUE_STRING && c->declared.type_oid == DECLARED_NUMERIC;
+}
+
 /* Lists the levels of 't', finest first, and returns their number. */
 size_t history_levels_of(const struct catalog *c, const struct table *t,
                          const struct table *out[ROLLUP_LEVELS_MAX]);
 /* Whether a KEEP of its database applies to 't'. */
 bool history_follows_database(const struct table *t);
+
+/* Returns a copy of 'c' whose levels have the measures of its cluster version, which has just risen. The caller owns it. NULL: no level changes, or the catalog has no room for that. */
+struct catalog *history_upgrade(const struct catalog *c);
 
 /* --- history_level.c --- */
 
@@ -36,7 +46,8 @@ size_t history_column_count(const struct table *t);
 /* Makes level number 'level' of the finished table 't'. It keeps the measures of 'model' whose
  * columns remain, and appends the others in declared order. 'model' is a level of the same table
  * id, or NULL. The caller owns the result, gives it an id and a parent, and finishes it. */
-struct table *history_level_new(const struct table *t, size_t level, const struct table *model);
+struct table *history_level_new(const struct table *t, size_t level, const struct table *model,
+                                uint32_t cluster_version);
 
 /* --- for the files that implement catalog.h --- */
 

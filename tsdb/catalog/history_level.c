@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/table_edit.h"
 
@@ -56,7 +57,7 @@ static bool may_be_counter(const struct table *t, const struct column *c)
 }
 
 /* Returns a bit for each measure that a column wants. */
-static unsigned functions_of(const struct table *t, size_t place)
+static unsigned functions_of(const struct table *t, size_t place, uint32_t cluster_version)
 {
     const unsigned extremes = 1U << MEASURE_MIN | 1U << MEASURE_MAX;
     const unsigned ends = 1U << MEASURE_FIRST | 1U << MEASURE_LAST;
@@ -68,7 +69,8 @@ static unsigned functions_of(const struct table *t, size_t place)
         return 0;
     }
     if (value_is_long(c->type)) {
-        return 1U << MEASURE_COUNT | ends;
+        bool adds = column_is_long_numeric(c) && cluster_version >= CLUSTER_VERSION_6;
+        return 1U << MEASURE_COUNT | ends | (adds ? 1U << MEASURE_SUM | extremes : 0);
     }
     bool is_number = value_is_real(c->type) || value_is_integer(c->type);
     return extremes | ends | (is_number ? 1U << MEASURE_SUM : 0) |
@@ -78,6 +80,7 @@ static unsigned functions_of(const struct table *t, size_t place)
 struct layout {
     const struct table *table;
     struct rollup_definition *definition;
+    uint32_t cluster_version;
     unsigned *functions; /* for each column, a bit for each measure that it has */
     size_t column_count; /* those that have measures, without the time */
     struct buf names;
@@ -103,7 +106,7 @@ static void keep_measures(struct layout *l, const struct rollup_definition *mode
     for (size_t i = 0; i < model->measure_count; i++) {
         const struct rollup_measure *m = &model->measures[i];
         size_t place = table_place_of_id(l->table, m->column_id);
-        unsigned wanted = place != SIZE_MAX ? functions_of(l->table, place) : 0;
+        unsigned wanted = place != SIZE_MAX ? functions_of(l->table, place, l->cluster_version) : 0;
         if ((wanted & 1U << m->function) != 0 ||
             (wanted != 0 && m->function == MEASURE_DROPS && drops_count++ < DROPS_MAX)) {
             add_measure(l, place, m->function, m->word_id);
@@ -114,7 +117,7 @@ static void keep_measures(struct layout *l, const struct rollup_definition *mode
 static void complete_column(struct layout *l, size_t place)
 {
     struct rollup_definition *d = l->definition;
-    unsigned missing = functions_of(l->table, place) & ~l->functions[place];
+    unsigned missing = functions_of(l->table, place, l->cluster_version) & ~l->functions[place];
     if (missing != 0 && l->functions[place] == 0 && l->column_count >= HISTORY_COLUMNS_MAX) {
         d->history.is_partial = true;
         return;
@@ -129,10 +132,12 @@ static void complete_column(struct layout *l, size_t place)
 }
 
 static void set_measures(struct rollup_definition *d, const struct table *t,
-                         const struct table *model)
+                         const struct table *model, uint32_t cluster_version)
 {
-    struct layout l = {
-        .table = t, .definition = d, .functions = mem_array(t->column_count, sizeof *l.functions)};
+    struct layout l = {.table = t,
+                       .definition = d,
+                       .cluster_version = cluster_version,
+                       .functions = mem_array(t->column_count, sizeof *l.functions)};
     d->measures = mem_array(HISTORY_MEASURES_MAX, sizeof *d->measures);
     if (model != NULL) {
         keep_measures(&l, &model->declared.rollup);
@@ -150,7 +155,8 @@ static void set_measures(struct rollup_definition *d, const struct table *t,
     mem_free(l.functions);
 }
 
-struct table *history_level_new(const struct table *t, size_t level, const struct table *model)
+struct table *history_level_new(const struct table *t, size_t level, const struct table *model,
+                                uint32_t cluster_version)
 {
     const struct history_policy *p = &t->declared.history;
     CHECK(level < p->level_count);
@@ -169,6 +175,6 @@ struct table *history_level_new(const struct table *t, size_t level, const struc
         .origin = (int64_t)(ORIGIN_MS % width_ms) * table_units_per_ms(t),
         .history = {.is_level = true, .word_id_next = HISTORY_WORD_ID_FIRST},
     };
-    set_measures(&view->declared.rollup, t, model);
+    set_measures(&view->declared.rollup, t, model, cluster_version);
     return view;
 }

@@ -21,7 +21,8 @@ size_t rollup_measure_word_count(const struct rollup_measure *m)
     if (m->function == MEASURE_COUNT) {
         return 1;
     }
-    return m->function == MEASURE_SUM || rollup_measure_is_end(m) ? 3 : 2;
+    return (m->function == MEASURE_SUM && !value_is_long(m->type)) || rollup_measure_is_end(m) ? 3
+                                                                                               : 2;
 }
 
 size_t rollup_word_count(const struct rollup_definition *d)
@@ -168,7 +169,8 @@ static void add_word(struct table *store, enum value_type type)
 
 static void add_words(struct table *store, const struct rollup_measure *m)
 {
-    enum value_type real = m->function == MEASURE_SUM ? VALUE_DOUBLE : m->type;
+    enum value_type real =
+        m->function == MEASURE_SUM && value_is_real(m->type) ? VALUE_DOUBLE : m->type;
     bool has_own_type = value_is_real(m->type) || value_is_long(m->type);
     if (m->word_id != 0) {
         store->column_id_next = m->word_id;
@@ -288,10 +290,11 @@ static void decode_measure(struct cursor *in, bool of_history, struct rollup_mea
     }
     *m = (struct rollup_measure){(enum measure_function)function, with_nulls != 0,
                                  (enum value_type)type, (uint32_t)column_id, 0};
-    bool is_number = value_is_real(m->type) || value_is_integer(m->type);
+    bool is_number = value_is_real(m->type) || value_is_integer(m->type) ||
+                     (of_history && m->type == VALUE_STRING);
     in->bad = in->bad || (function == MEASURE_SUM && !is_number) ||
               (function == MEASURE_DROPS && m->type != VALUE_DOUBLE) ||
-              (function != MEASURE_COUNT && value_is_long(m->type) &&
+              (function != MEASURE_COUNT && value_is_long(m->type) && !is_number &&
                !(of_history && rollup_measure_is_end(m)));
 }
 

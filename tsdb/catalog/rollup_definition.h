@@ -13,8 +13,8 @@
  *   FIRST, LAST:  0 none, 1 a value, 2 a null | value | its time from the start of the bucket
  *   DROPS:        values | the sum of the values before each decrease
  *
- * Only a level of history (history.h) has DROPS, and FIRST and LAST of strings. The column of such
- * a value holds the string. Its measures come and go, so each has the id of its first column in the
+ * Only a level of history (history.h) has DROPS, FIRST and LAST of strings, and SUM, MIN and MAX of
+ * a long numeric, whose SUM has two words. The column of such a value holds the string. Its measures come and go, so each has the id of its first column in the
  * store. A word that is null reads as 0.
  *
  * A *state view* is computed by SQL's executor, and needs cluster version 4. Its buckets are opaque
@@ -47,7 +47,7 @@ struct table;
 /* These limits affect the result of a command, so they must be equal on all nodes. */
 enum { ROLLUP_MEASURES_MAX = 256, ROLLUP_LEVELS_MAX = 8 };
 enum { ROLLUP_WORDS_MAX = LIMIT_COLUMNS_MAX - 1 };
-enum { HISTORY_COLUMNS_MAX = 300, HISTORY_MEASURES_MAX = 6 * HISTORY_COLUMNS_MAX };
+enum { HISTORY_COLUMNS_MAX = 300, HISTORY_MEASURES_MAX = 6 * (HISTORY_COLUMNS_MAX + 1) };
 
 enum { STATE_WORD_SIZE = 1, STATE_WORD_HASH, STATE_WORD_COUNT = 4 };
 enum { ROLLUP_PIECES_MAX = 64, ROLLUP_STATES_SIZE_MAX = ROLLUP_PIECES_MAX * LIMIT_STRING_SIZE_MAX };
@@ -133,7 +133,7 @@ static inline bool rollup_measure_is_end(const struct rollup_measure *m)
 /* Whether the measure's second word stands for a string. */
 static inline bool rollup_measure_has_string(const struct rollup_measure *m)
 {
-    return rollup_measure_is_end(m) && value_is_long(m->type);
+    return m->function != MEASURE_COUNT && value_is_long(m->type);
 }
 
 size_t rollup_measure_word_count(const struct rollup_measure *m);

@@ -7,7 +7,9 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/codec/column_loops.h"
+#include "tsdb/core/long_numeric.h"
 
 enum { NAME_SIZE = LIMIT_SCHEMA_NAME_SIZE_MAX + 16, PIECE = 1024 };
 
@@ -89,8 +91,11 @@ static enum err_code resolve(struct aggregate *a, const struct table *table,
     const struct column *of = &table->columns[a->position];
     a->column_id = of->id;
     a->type = of->type;
-    a->type_result =
-        a->partial && aggregate_has_string(a) ? a->type : result_of(a->function, a->type);
+    bool takes_strings =
+        aggregate_is_end(a) ||
+        (column_is_long_numeric(of) &&
+         (function == AGGREGATE_SUM || function == AGGREGATE_MIN || function == AGGREGATE_MAX));
+    a->type_result = a->partial && takes_strings ? a->type : result_of(a->function, a->type);
     if (a->type_result == VALUE_TYPE_END) {
         return err_set(e, ERR_INVALID, "no %s of column \"%s\", which is %s", names[function],
                        of->name, value_type_name(a->type));
@@ -554,6 +559,20 @@ void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
         break;
     }
     s->count = count;
+}
+
+void aggregate_merge_numeric(const struct aggregate *a, struct buf *state, struct bytes value)
+{
+    if (state->size > 0 && a->function == AGGREGATE_SUM) {
+        long_numeric_add(state, value);
+        return;
+    }
+    /* As in PostgreSQL, the later of two equal numbers wins. Their scales may differ. */
+    int order = state->size > 0 ? long_numeric_compare(value, buf_bytes(state)) : 0;
+    if (a->function == AGGREGATE_MIN ? order <= 0 : order >= 0) {
+        buf_reset(state);
+        buf_put_bytes(state, value);
+    }
 }
 
 /* --- results --- */

@@ -79,16 +79,20 @@ struct aggregate_state {
 MUST_CHECK enum err_code aggregate_init(struct aggregate *a, const struct table *table,
                                         const struct query_aggregate *wanted, struct arena *arena,
                                         struct err *e);
-/* The same for a partial scan, which also takes DROPS, and FIRST and LAST of strings. */
+/* The same for a partial scan, which also takes DROPS, FIRST and LAST of strings, and SUM, MIN and MAX of a long numeric. */
 MUST_CHECK enum err_code aggregate_init_partial(struct aggregate *a, const struct table *table,
                                                 const struct query_aggregate *wanted,
                                                 struct arena *arena, struct err *e);
 
-/* Whether the state's word stands for a string. Only buckets.h can add to such a state. */
+static inline bool aggregate_is_end(const struct aggregate *a)
+{
+    return a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST;
+}
+
+/* Whether the state's end.word stands for a string. Only buckets.h can add to such a state. */
 static inline bool aggregate_has_string(const struct aggregate *a)
 {
-    return (a->function == AGGREGATE_FIRST || a->function == AGGREGATE_LAST) &&
-           value_is_long(a->type);
+    return a->function != AGGREGATE_COUNT && value_is_long(a->type);
 }
 
 /* Whether 'v' replaces the value in a state of FIRST or LAST. Among strings of the same time,
@@ -111,6 +115,8 @@ void aggregate_add_block(const struct aggregate *a, struct aggregate_state *s,
  * results. */
 void aggregate_merge(const struct aggregate *a, struct aggregate_state *s,
                      const struct aggregate_state *other);
+/* Adds a value to the SUM, MIN or MAX of a long numeric, which is empty without values. */
+void aggregate_merge_numeric(const struct aggregate *a, struct buf *state, struct bytes value);
 /* Computes the final result. Without a value, *null is set and *word is 0. ERR_RANGE: a sum
  * overflows. */
 MUST_CHECK enum err_code aggregate_result(const struct aggregate *a,

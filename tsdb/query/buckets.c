@@ -237,7 +237,7 @@ enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_
     }
 }
 
-/* --- FIRST and LAST of strings --- */
+/* --- states that hold a string --- */
 
 struct bytes buckets_string(const struct buckets *b, const struct aggregate_state *s)
 {
@@ -251,8 +251,9 @@ enum err_code buckets_merge_string(struct buckets *b, size_t aggregate,
     const struct aggregate *a = &b->aggregates[aggregate];
     struct aggregate_state *s = &b->states[b->items[b->recent].states_at + aggregate];
     bool is_tie = a->ties_by_value && s->count > 0 && s->end.time == other->end.time;
-    if (other->count == 0 || !(is_tie ? bytes_compare(value, buckets_string(b, s)) > 0
-                                      : aggregate_takes_end(a, s, other->end))) {
+    if (other->count == 0 ||
+        (aggregate_is_end(a) && !(is_tie ? bytes_compare(value, buckets_string(b, s)) > 0
+                                         : aggregate_takes_end(a, s, other->end)))) {
         return ERR_OK;
     }
     size_t position = s->count > 0 ? s->end.word : b->string_count;
@@ -260,19 +261,39 @@ enum err_code buckets_merge_string(struct buckets *b, size_t aggregate,
         b->strings = mem_grow(b->strings, &b->string_capacity, position + 1, sizeof *b->strings);
         b->strings[b->string_count++] = (struct buf){0};
     }
-    *s = *other;
-    s->end.word = position;
     struct buf *kept = &b->strings[position];
     b->strings_size -= kept->capacity;
-    buf_reset(kept);
-    buf_put_bytes(kept, value);
+    if (aggregate_is_end(a)) {
+        *s = *other;
+        buf_reset(kept);
+        buf_put_bytes(kept, value);
+    } else {
+        s->count += other->count;
+        aggregate_merge_numeric(a, kept, value);
+    }
+    s->end.word = position;
     b->strings_size += kept->capacity;
     return b->strings_size <= b->size_max
                ? ERR_OK
-               : err_set(e, ERR_FULL,
-                         "the first and last strings of the time buckets take more than %zu MiB: "
-                         "request a shorter time range, wider buckets or fewer series",
-                         b->size_max / LIMIT_MIB);
+               : err_set(
+                     e, ERR_FULL,
+                     "the strings and long numerics of the time buckets take more than %zu MiB: "
+                     "request a shorter time range, wider buckets or fewer series",
+                     b->size_max / LIMIT_MIB);
+}
+
+static enum err_code add_numerics(struct buckets *b, size_t aggregate, const struct rows *rows,
+                                  size_t from, size_t to, struct err *e)
+{
+    const struct rows_column *c = &rows->columns[b->aggregates[aggregate].column];
+    const struct aggregate_state one = {.count = 1};
+    enum err_code code = ERR_OK;
+    for (size_t row = from; row < to && code == ERR_OK; row++) {
+        if (!c->any_null || c->nulls[row] == 0) {
+            code = buckets_merge_string(b, aggregate, &one, rows_string(rows, c->words[row]), e);
+        }
+    }
+    return code;
 }
 
 /* Offers each row that has the first or last time, since a hypertable may have several. */
@@ -280,6 +301,9 @@ static enum err_code add_strings(struct buckets *b, size_t aggregate, const stru
                                  size_t from, size_t to, struct err *e)
 {
     const struct aggregate *a = &b->aggregates[aggregate];
+    if (!aggregate_is_end(a)) {
+        return add_numerics(b, aggregate, rows, from, to, e);
+    }
     struct aggregate_state end = {0};
     aggregate_add(a, &end, rows, from, to);
     enum err_code code = ERR_OK;

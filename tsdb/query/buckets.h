@@ -34,7 +34,7 @@ struct buckets {
     size_t slot_count;
     size_t recent; /* position of the most recently used bucket */
     struct buf
-        *strings; /* the values of FIRST and LAST; the word of such a state is a position here */
+        *strings; /* of aggregate_has_string(); the word of such a state is a position here */
     size_t string_count;
     size_t string_capacity;
     size_t strings_size;

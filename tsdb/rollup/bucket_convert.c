@@ -33,7 +33,7 @@ struct bucket_converter {
     int64_t time_factor;
     struct buf record;
     struct rollup_run run;
-    uint64_t words[ROLLUP_WORDS_MAX]; /* this and 'strings' are of the new bucket */
+    uint64_t words[ROLLUP_WORDS_MAX + 1]; /* this and 'strings' are of the new bucket */
     struct buf strings;
     struct bytes old_strings[ROLLUP_WORDS_MAX]; /* by the first word of a measure */
 };
@@ -110,7 +110,7 @@ void bucket_converter_set_cast(struct bucket_converter *c, size_t place, bucket_
 {
     for (size_t i = 0; i < c->to->measure_count; i++) {
         const struct rollup_measure *m = &c->to->measures[i];
-        if (m->column_id == c->table->columns[place].id && rollup_measure_is_end(m)) {
+        if (m->column_id == c->table->columns[place].id && m->function != MEASURE_COUNT) {
             CHECK(!m->with_nulls);
             c->mappings[i].cast = cast;
             c->mappings[i].self = self;
@@ -213,15 +213,15 @@ static void split_strings(struct bucket_converter *c, const struct bucket_words 
     CHECK(in.size == 0);
 }
 
-static bool cast_end(struct bucket_converter *c, const struct mapping *from,
-                     const struct rollup_measure *m, uint64_t *word)
+static bool cast_value(struct bucket_converter *c, const struct mapping *from,
+                       const struct rollup_measure *m, uint64_t *word)
 {
     struct bytes string = c->old_strings[from->word];
-    if (!from->cast(from->self, from->place, word, &string)) {
+    if (!from->cast(from->self, from->place, m->function == MEASURE_SUM, word, &string)) {
         return false;
     }
     if (!value_is_long(m->type)) {
-        return value_word_is_valid(m->type, *word);
+        return m->function == MEASURE_SUM || value_word_is_valid(m->type, *word);
     }
     *word = string.size;
     buf_put_bytes(&c->strings, string);
@@ -239,7 +239,9 @@ static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t
         memset(out, 0, size);
         return true;
     }
-    memcpy(out, words + from->word, size);
+    /* An old sum may have one word more, which the next measure overwrites. */
+    const struct rollup_measure old = {.function = m->function, .type = from->type};
+    memcpy(out, words + from->word, rollup_measure_word_count(&old) * sizeof *out);
     if (m->function == MEASURE_COUNT) {
         return true;
     }
@@ -247,7 +249,7 @@ static bool convert_measure(struct bucket_converter *c, size_t i, const uint64_t
         out[2] *= (uint64_t)c->time_factor;
     }
     if (from->cast != NULL) {
-        return cast_end(c, from, m, out + 1);
+        return cast_value(c, from, m, out + 1);
     }
     CHECK(value_is_long(from->type) == value_is_long(m->type));
     buf_put_bytes(&c->strings, c->old_strings[from->word]);

@@ -27,9 +27,10 @@ void bucket_converter_close(struct bucket_converter *c); /* NULL is fine */
 
 /* Converts a value of the column at 'place' of the new table. Of 'word' and 'string', it reads the one
  * that the old type uses, and sets the one that the new type uses. The string must be valid until
- * the next call. False: the new type cannot hold the value. */
-typedef bool bucket_cast(void *self, size_t place, uint64_t *word, struct bytes *string);
-/* Lets 'cast' convert FIRST and LAST of a column. That is required if only one of its two types is
+ * the next call. A sum that is no string has two words, as in a bucket. False: the new type cannot hold the value. */
+typedef bool bucket_cast(void *self, size_t place, bool is_sum, uint64_t *word,
+                         struct bytes *string);
+/* Lets 'cast' convert the measures of a column. That is required if only one of its two types is
  * a string. */
 void bucket_converter_set_cast(struct bucket_converter *c, size_t place, bucket_cast *cast,
                                void *self);

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/utf8.h"
+#include "tsdb/core/long_numeric.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_state.h"
 
@@ -21,7 +22,9 @@ void rollup_words_of_state(const struct aggregate *a, const struct aggregate_sta
     if (s->count == 0 || a->function == AGGREGATE_COUNT) {
         return;
     }
-    if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
+    if (aggregate_has_string(a) && !aggregate_is_end(a)) {
+        words[1] = s->end.word;
+    } else if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
         words[1] = s->extreme;
     } else if (a->function == AGGREGATE_DROPS) {
         memcpy(&words[1], &s->drops.sum, sizeof words[1]);
@@ -57,7 +60,9 @@ void rollup_state_of_words(const struct aggregate *a, const struct rows *rows, s
         return;
     }
     uint64_t word = words[1].words[row];
-    if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
+    if (aggregate_has_string(a) && !aggregate_is_end(a)) {
+        s->end.word = word;
+    } else if (a->function == AGGREGATE_MIN || a->function == AGGREGATE_MAX) {
         s->extreme = word;
     } else if (a->function == AGGREGATE_DROPS) {
         memcpy(&s->drops.sum, &word, sizeof word);
@@ -205,7 +210,8 @@ static bool has_valid_words(const struct rollup_definition *d, const uint64_t *w
                  value_word_is_valid(m->type, at[1]));
         if (rollup_measure_has_string(m)) {
             struct bytes value = cursor_take(&strings, at[1]);
-            valid = valid && (m->type != VALUE_STRING || utf8_is_valid(value));
+            valid = valid && (m->type != VALUE_STRING || utf8_is_valid(value)) &&
+                    (rollup_measure_is_end(m) || at[0] == 0 || long_numeric_is_valid(value));
         }
         at += rollup_measure_word_count(m);
     }

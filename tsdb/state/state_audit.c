@@ -218,7 +218,8 @@ static size_t audit_levels(struct audit *a, const struct table *t)
     size_t count = history_levels_of(a->catalog, t, levels);
     need(a, count == t->declared.history.level_count, t->name, "a level of history is missing");
     for (size_t i = 0; i < count; i++) {
-        struct table *derived = history_level_new(t, i, levels[i]);
+        struct table *derived =
+            history_level_new(t, i, levels[i], catalog_cluster_version(a->catalog));
         need(a, is_same_level(derived, levels[i]), levels[i]->name, "it does not match its table");
         need(a, levels[i]->declared.rollup.parent_id == (i > 0 ? levels[i - 1]->id : 0),
              levels[i]->name, "it is not stacked on the next finer level");

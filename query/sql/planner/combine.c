@@ -4,6 +4,7 @@
  * An integer sum may stand for a numeric, whose scale is then the modifier of the call. */
 #include <math.h>
 
+#include "sql/functions/sql_numeric_sum.h"
 #include "sql/planner/push_down.h"
 
 struct total {
@@ -118,6 +119,40 @@ static const struct sql_aggregate summing = {.state_size = sizeof(struct total),
 const struct sql_function sql_combine_count = {.name = "count", .aggregate = &counting};
 const struct sql_function sql_combine_sum = {.name = "sum", .aggregate = &summing};
 const struct sql_function sql_combine_average = {.name = "avg", .aggregate = &summing};
+
+/* --- partial sums of a long numeric --- */
+
+struct long_total {
+    int64_t count;
+    struct sql_numeric_sum sum;
+};
+
+static bool add_long_sum(struct sql_call *call, void *state)
+{
+    struct long_total *t = state;
+    t->count += call->args[0].integer;
+    return sql_numeric_sum_add(call, &t->sum, &call->args[1], 1);
+}
+
+static bool finish_long_sum(struct sql_call *call, void *state)
+{
+    const struct long_total *t = state;
+    if (t->count == 0) {
+        return sql_return_null(call);
+    }
+    call->result.numeric = sql_numeric_sum_total(call->arena, &t->sum);
+    if (call->function == &sql_combine_long_average) {
+        call->result.numeric = sql_numeric_divide(call->arena, call->result.numeric,
+                                                  sql_numeric_of(call->arena, t->count, 0));
+    }
+    return !sql_failed(call->context);
+}
+
+static const struct sql_aggregate long_summing = {
+    .state_size = sizeof(struct long_total), .step = add_long_sum, .finish = finish_long_sum};
+
+const struct sql_function sql_combine_long_sum = {.name = "sum", .aggregate = &long_summing};
+const struct sql_function sql_combine_long_average = {.name = "avg", .aggregate = &long_summing};
 
 /* --- a partial sum of integers, times a factor --- */
 

@@ -156,7 +156,7 @@ add_partial(struct splitter *s, int function, const struct sql_expr *column, boo
     if (function == AGGREGATE_COUNT || function == AGGREGATE_SUM) {
         a->count = add_column(s, "count", SQL_INT8);
     }
-    if (function == AGGREGATE_SUM) {
+    if (function == AGGREGATE_SUM && !value_is_long(s->scan.table->columns[source].type)) {
         a->value = add_column(s, "sum", column->type <= SQL_NUMERIC ? SQL_INT8 : SQL_FLOAT8);
         a->carry = add_column(s, "carry", SQL_INT8);
     } else if (function != AGGREGATE_COUNT) {
@@ -240,9 +240,7 @@ static const struct sql_expr *column_for(const struct splitter *s, const struct 
     bool same = sql_is_by_value(sql_type_storage(column->type)) &&
                 (form->combine != &sql_combine_sum || column->type != SQL_FLOAT4);
     if (s->scan.history.has_levels) { /* history has no other way to answer these */
-        size_t source = sql_info(s->program, column)->source;
-        same |= column->type == SQL_FLOAT4 ||
-                value_is_unsigned(s->scan.table->columns[source].type) ||
+        same |= column->type == SQL_FLOAT4 || column->type == SQL_NUMERIC ||
                 form->partial == AGGREGATE_FIRST || form->partial == AGGREGATE_LAST;
     }
     return counts || same || scale_of(s, column) >= 0 ? column : NULL;
@@ -263,8 +261,12 @@ static struct sql_expr *split_plain(struct splitter *s, const struct form *form,
     if (a->carry != NULL || a->time != NULL) {
         sql_list_add(p->arena, &args, a->carry != NULL ? a->carry : a->time);
     }
+    const struct sql_function *combine = form->combine;
+    if (form->partial == AGGREGATE_SUM && a->carry == NULL) {
+        combine = combine == &sql_combine_sum ? &sql_combine_long_sum : &sql_combine_long_average;
+    }
     struct sql_expr *e =
-        sql_call_new(p, form->combine != NULL ? form->combine : call->function, call->type, args);
+        sql_call_new(p, combine != NULL ? combine : call->function, call->type, args);
     e->modifier = form->partial == AGGREGATE_SUM ? scale_of(s, column) : -1;
     return e;
 }
@@ -275,10 +277,20 @@ static struct sql_expr *integer_of(struct sql_program *p, int64_t value)
 }
 
 /* Makes 'total', which combines the sums of a column, combine those of the expression 'scaled'. */
-static void scale_sums(struct sql_program *p, struct sql_expr *total, const struct sql_expr *scaled,
+static void scale_sums(struct sql_program *p, struct sql_expr *total, struct sql_expr *scaled,
                        struct sql_scaling scaling)
 {
     void **sum = &total->args.items[1];
+    if (total->args.count == 2) { /* a long numeric has no carry */
+        *sum = sql_substitute(p, scaled, sql_list_of(p, scaling.column, NULL),
+                              sql_list_of(p, *sum, NULL));
+        if (scaled->type == SQL_FLOAT8) {
+            total->function =
+                total->function == &sql_combine_long_sum ? &sql_combine_sum : &sql_combine_average;
+            sql_list_add(p->arena, &total->args, integer_of(p, 0));
+        }
+        return;
+    }
     void **carry = &total->args.items[2];
     if (scaling.column->type > SQL_NUMERIC) {
         *sum = sql_scale_real(p, scaled, *sum);

@@ -106,6 +106,8 @@ bool sql_is_partial_aggregate(const struct sql_expr *call);
 extern const struct sql_function sql_combine_count;
 extern const struct sql_function sql_combine_sum;
 extern const struct sql_function sql_combine_average;
+extern const struct sql_function sql_combine_long_sum; /* these two are for a long numeric */
+extern const struct sql_function sql_combine_long_average;
 /* These take the lower and upper half of an integer sum, and a factor. They give the halves of the
  * product, and the product as a float8. The last also takes the scale of the product. */
 extern const struct sql_function sql_product_low;

@@ -96,7 +96,7 @@ static bool begin_export(struct sql_call *call)
     struct bucket_export *x = mem_zalloc(sizeof *x);
     if (table_is_history(view)) {
         const struct table *t = sql_history_table(call->context, view);
-        x->fresh = history_level_new(t, 0, NULL);
+        x->fresh = history_level_new(t, 0, NULL, catalog_cluster_version(call->context->catalog));
         x->fresh->declared.rollup.width = view->declared.rollup.width;
         x->fresh->declared.rollup.origin = view->declared.rollup.origin;
         x->converter =

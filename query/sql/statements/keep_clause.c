@@ -207,7 +207,8 @@ void keep_tell_of_omissions(struct sql_execution *x, const struct table *t,
                             const struct table *known)
 {
     static const char *const reasons[] = {
-        [OMISSION_SUMS] = "it has only count, first and last of a long numeric or an interval. "
+        [OMISSION_SUMS] = "it has only count, first and last of an interval, and before cluster "
+                          "version 6 of a long numeric. "
                           "Before rows expire, change the type to float8, bigint or numeric(18, s)",
         [OMISSION_GROUPS] =
             "a hypertable without primary tags mixes all devices. If a column names the device, "

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the views that do not store a count that they show, and converts their exports. */
+/* Finds the views that do not store a count that they show, and converts the exports of views and levels with fewer measures. */
+#include "proto/cluster_version.h"
 #include "sql/binder/binder.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/planner/stored_counts.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/rollup/bucket_convert.h"
+#include "tsdb/rollup/rollup_coverage.h"
 #include "tsdb/rollup/rollup_export.h"
 
 struct count_search {
@@ -69,6 +72,48 @@ static struct table *without_implied_counts(const struct table *view, const stru
     return copy;
 }
 
+/* The level as a cluster of that version exports it. The caller owns the result. */
+static struct table *as_exported(const struct table *level, const struct table *source,
+                                 uint32_t cluster_version)
+{
+    struct table *old = history_level_new(source, 0, NULL, cluster_version);
+    old->declared.rollup.width = level->declared.rollup.width;
+    old->declared.rollup.origin = level->declared.rollup.origin;
+    return old;
+}
+
+/* Adds a gap for each measure that a converted record lacks. Its buckets may freeze further than they had, if their rows have expired since. */
+static void put_gaps(const struct sql_context *c, const struct table *level,
+                     const struct bucket_converter *converter, struct bytes record,
+                     struct buf *body)
+{
+    const struct rollup_definition *d = &level->declared.rollup;
+    const struct table *source = catalog_table_of_id(c->catalog, d->source_id);
+    struct rollup_record read = {0};
+    struct buf gap = {0};
+    int64_t end = INT64_MIN;
+    if (rollup_record_read(&read, level, source, record, NULL) == ERR_OK) {
+        end = table_floor_at(source, sql_now_ms(c));
+        end = read.frozen > end ? read.frozen : end;
+    }
+    for (size_t i = 0; i < d->measure_count && end > INT64_MIN; i++) {
+        const struct rollup_measure *m = &d->measures[i];
+        if (!bucket_converter_has(converter, i)) {
+            buf_reset(&gap);
+            rollup_gap_put_record(&gap,
+                                  &(struct rollup_gap){.cause = GAP_NOT_KEPT,
+                                                       .subject = GAP_OF_COLUMN,
+                                                       .id = m->column_id,
+                                                       .functions = 1U << m->function,
+                                                       .times = {INT64_MIN, end - 1}},
+                                  source, false);
+            rollup_change_put_record(body, buf_bytes(&gap));
+        }
+    }
+    buf_deinit(&gap);
+    rollup_record_deinit(&read);
+}
+
 static bool record_fits(struct bytes record, const struct table *view, const struct table *source)
 {
     struct rollup_record read = {0};
@@ -85,8 +130,14 @@ void sql_put_exported_record(struct sql_context *c, const struct table *view, st
     const struct table *source = catalog_table_of_id(c->catalog, d->source_id);
     struct table *old = NULL;
     struct bucket_converter *converter = NULL;
-    if (!table_is_history(view) && !rollup_has_states(d) && !record_fits(record, view, source)) {
-        old = without_implied_counts(view, source);
+    if (!rollup_has_states(d) && !record_fits(record, view, source)) {
+        old = table_is_history(view) ? as_exported(view, source, CLUSTER_VERSION_5)
+                                     : without_implied_counts(view, source);
+    }
+    /* The upgrade has appended measures, which an export has in the order of their columns. */
+    if (old != NULL && table_is_history(view) && !record_fits(record, old, source)) {
+        table_unref(old);
+        old = as_exported(view, source, catalog_cluster_version(c->catalog));
     }
     if (old != NULL && record_fits(record, old, source)) {
         struct err e;
@@ -97,6 +148,10 @@ void sql_put_exported_record(struct sql_context *c, const struct table *view, st
         sql_tell_of_loaded_buckets(c, view, record);
     }
     rollup_change_put_record(body, record);
+    if (is_first && converter != NULL && table_is_history(view) &&
+        catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+        put_gaps(c, view, converter, record, body);
+    }
     bucket_converter_close(converter);
     table_unref(old);
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies the frozen history of a table that is rewritten into hidden levels (view_successors.h). */
 #include "base/text/digits.h"
+#include "proto/cluster_version.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
@@ -60,6 +61,11 @@ static void warn_of_loss(const struct view_successors *s, const char *field, con
          sql_printf(s->x->arena, "%s%s", text, expiring_rows_lost_history(s->x, s->removed)));
 }
 
+static void warn_of_rounding(const struct view_successors *s, const char *field)
+{
+    warn(s, field, "has its sums rounded for each bucket, and not for each expired row");
+}
+
 static struct bucket_origin origin_of_column(const struct view_successors *s,
                                              struct declared_index index, size_t old_place)
 {
@@ -79,6 +85,9 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
         return (struct bucket_origin){0};
     }
     if (value_is_long(from.stored) != value_is_long(to.stored)) {
+        if (catalog_cluster_version(s->x->context->catalog) >= CLUSTER_VERSION_6) {
+            return origin;
+        }
         warn_of_loss(s, field.name,
                      value_is_long(to.stored)
                          ? "keeps only count, first and last, because it stores no sums and "
@@ -89,7 +98,7 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
     }
     origin.exponent = scale_of(&to) - scale_of(&from);
     if (value_is_integer(to.stored) && (value_is_real(from.stored) || origin.exponent < 0)) {
-        warn(s, field.name, "has its sums rounded for each bucket, and not for each expired row");
+        warn_of_rounding(s, field.name);
     }
     return origin;
 }
@@ -130,6 +139,7 @@ struct numeric_caster {
     const struct view_successors *successors;
     struct sql_context context; /* takes the error of a cast, which the converter reports itself */
     struct sql_arena arena;     /* holds one value */
+    bool *has_rounded;          /* for each new column: some sum has lost digits */
 };
 
 static struct sql_stored_type old_type_of(const struct view_successors *s, size_t place)
@@ -156,7 +166,65 @@ static bool word_of_number(struct sql_arena *a, enum value_type type, union sql_
     return true;
 }
 
-static bool cast_numeric(void *caster, size_t place, uint64_t *word, struct bytes *string)
+static bool read_sum(struct sql_arena *a, const struct sql_stored_type *type, const uint64_t *words,
+                     struct bytes string, union sql_value *out)
+{
+    if (value_is_long(type->stored)) {
+        return sql_input(a, SQL_NUMERIC, string, out);
+    }
+    if (value_is_real(type->stored)) {
+        out->integer = (int64_t)words[0];
+        return words[1] == 0 && sql_cast(a, SQL_FLOAT8, SQL_NUMERIC, out);
+    }
+    out->numeric =
+        sql_numeric_of(a, ((int64_t)words[1] * ((sql_wide)1 << 64)) + words[0], scale_of(type));
+    return true;
+}
+
+/* Gives the digits of 'x', without its point, as a sum of integers. */
+static bool put_coefficient(const struct sql_numeric *x, uint64_t *words)
+{
+    enum { LIMBS_MAX = 4 }; /* of nine digits, within 128 bits */
+    if (sql_numeric_kind(x) != SQL_NUMERIC_FINITE || sql_numeric_limb_count(x) > LIMBS_MAX) {
+        return false;
+    }
+    sql_wide n = 0;
+    for (uint32_t i = sql_numeric_limb_count(x); i-- > 0;) {
+        n = (n * SQL_NUMERIC_BASE) + sql_numeric_limb(x, i);
+    }
+    n = sql_numeric_is_negative(x) ? -n : n;
+    words[0] = (uint64_t)n;
+    words[1] = (uint64_t)(n >> 64);
+    return true;
+}
+
+/* A sum gets the scale of the new type, but may exceed its range. */
+static bool cast_sum(struct numeric_caster *k, size_t place, union sql_value sum, uint64_t *words,
+                     struct bytes *string)
+{
+    struct sql_arena *a = &k->arena;
+    const struct sql_stored_type to =
+        sql_stored_type_of(k->successors->added, table_column_index(place));
+    if (value_is_real(to.stored)) {
+        bool fits = sql_cast(a, SQL_NUMERIC, SQL_FLOAT8, &sum);
+        words[0] = (uint64_t)sum.integer;
+        words[1] = 0;
+        return fits;
+    }
+    if (to.modifier >= 0 || !value_is_long(to.stored)) {
+        int32_t scale = to.modifier >= 0 ? sql_numeric_limit_of(to.modifier).scale : 0;
+        k->has_rounded[place] |= sql_numeric_scale(sum.numeric) > scale;
+        sum.numeric = sql_numeric_round(a, sum.numeric, scale, SQL_ROUND_HALF_AWAY);
+    }
+    if (!value_is_long(to.stored)) {
+        return put_coefficient(sum.numeric, words);
+    }
+    *string = sql_stored_encode(a, &to, sum).bytes;
+    return !sql_failed(&k->context);
+}
+
+static bool cast_numeric(void *caster, size_t place, bool is_sum, uint64_t *word,
+                         struct bytes *string)
 {
     struct numeric_caster *k = caster;
     struct sql_arena *a = &k->arena;
@@ -164,6 +232,10 @@ static bool cast_numeric(void *caster, size_t place, uint64_t *word, struct byte
     const struct sql_stored_type to =
         sql_stored_type_of(k->successors->added, table_column_index(place));
     sql_arena_reset(a);
+    if (is_sum) {
+        union sql_value sum = {0};
+        return read_sum(a, &from, word, *string, &sum) && cast_sum(k, place, sum, word, string);
+    }
     struct sql_datum datum = sql_stored_decode(a, &from, (struct sql_stored_value){*word, *string});
     if (datum.null || !sql_cast(a, from.type, to.type, &datum.value)) {
         return false;
@@ -181,9 +253,11 @@ static bool cast_numeric(void *caster, size_t place, uint64_t *word, struct byte
 }
 
 static void begin_casts(struct numeric_caster *k, const struct view_successors *s,
-                        const struct bucket_origin *origins, struct bucket_converter *converter)
+                        const struct bucket_origin *origins, struct bucket_converter *converter,
+                        bool *has_rounded)
 {
     *k = (struct numeric_caster){.successors = s, .arena.context = &k->context};
+    k->has_rounded = has_rounded;
     sql_context_init(&k->context, s->x->context->settings, NULL);
     for (size_t i = 1; i < s->added->column_count; i++) {
         const struct column *c = &s->added->columns[i];
@@ -205,7 +279,8 @@ static void end_casts(struct numeric_caster *k)
 /* The caller owns the result. */
 static struct table *make_hidden(const struct view_successors *s, size_t level, uint64_t parent_id)
 {
-    struct table *t = history_level_new(s->added, level, NULL);
+    struct table *t =
+        history_level_new(s->added, level, NULL, catalog_cluster_version(s->x->context->catalog));
     t->id = sql_relation_new_id(s->x, t->database);
     t->declared.rollup.parent_id = parent_id;
     struct table *hidden =
@@ -221,6 +296,7 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
     const struct table *levels[ROLLUP_LEVELS_MAX];
     size_t count = history_levels_of(sql_view_catalog(x->view), s->removed, levels);
     const struct bucket_origin *origins = find_origins(s);
+    bool *has_rounded = sql_new(x->arena, s->added->column_count, sizeof *has_rounded);
     uint64_t parent_id = 0;
     if (count != s->added->declared.history.level_count) {
         (void)sql_transaction_ask_rerun(x->transaction, x->context, "the history has changed");
@@ -244,11 +320,16 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
             struct bucket_converter *converter = bucket_converter_open(
                 &levels[i]->declared.rollup, &hidden->declared.rollup, s->added, origins);
             struct numeric_caster caster;
-            begin_casts(&caster, s, origins, converter);
+            begin_casts(&caster, s, origins, converter, has_rounded);
             view_successors_copy_buckets(s, levels[i], hidden, tags, pace, converter);
             end_casts(&caster);
             bucket_converter_close(converter);
         }
         table_unref(hidden);
+    }
+    for (size_t i = 1; i < s->added->column_count && !sql_failed(x->context); i++) {
+        if (has_rounded[i]) {
+            warn_of_rounding(s, s->added->columns[i].name);
+        }
     }
 }
