@@ -45,7 +45,7 @@ enum err_code rollup_change_read(struct bytes body, struct rollup_change *out, s
         wire_to_count(PB_ROLLUP_CHANGE_KEYS, &item_count),
         wire_to_count(PB_ROLLUP_CHANGE_RECORDS, &item_count),
     };
-    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_COVER ||
+    if (!WIRE_READ_STRICT(body, fields) || action < ROLLUP_AWAIT || action > ROLLUP_ABSORB_COPIES ||
         (out->index != 0 && action != ROLLUP_UNFREEZE)) {
         return err_set(e, ERR_INVALID, "the change of a materialized view is malformed");
     }

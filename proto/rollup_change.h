@@ -30,7 +30,15 @@ enum rollup_action {
     /* Only applies its records of gaps. As a transaction step it names the view's source table, and
      * needs the right to update it or to delete from it. Needs cluster version 6. */
     ROLLUP_COVER,
+    /* The refresher stores the late rows up to 'last' in their frozen buckets (rule R20). It names a table, concerns all levels of its history, and needs cluster version 6. */
+    ROLLUP_ABSORB,
+    ROLLUP_ABSORB_COPIES, /* the same for rows that the buckets may well count already */
 };
+
+static inline bool rollup_action_absorbs(enum rollup_action action)
+{
+    return action == ROLLUP_ABSORB || action == ROLLUP_ABSORB_COPIES;
+}
 
 /* The first byte of a record that has a gap (tsdb/rollup/rollup_coverage.h) in place of buckets. */
 enum { ROLLUP_GAP_FORMAT = 0x47 };

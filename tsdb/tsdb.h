@@ -63,6 +63,7 @@ enum tsdb_weaken {
     TSDB_WEAKEN_ROLLUP_CUTOFF = 1 << 17,   /* R7: a cutoff stops within a bucket */
     /* R8: clearing the retention cutoff also resets the frozen boundary. */
     TSDB_WEAKEN_ROLLUP_FROZEN = 1 << 18,
+    TSDB_WEAKEN_ROLLUP_LATE = 1 << 19, /* R20: late rows expire before they are absorbed */
 };
 
 struct cold_store;

@@ -203,7 +203,8 @@ void import_losses_warn(const struct import_report *r, FILE *err)
                       "tidemark: warning: %" PRIu64
                       " %s stored but not counted in a materialized view, because the buckets of "
                       "that time are frozen. REFRESH MATERIALIZED VIEW with RECOMPUTE FROZEN "
-                      "replaces them by what the table has now\n",
+                      "replaces them by what the table has now. The history of KEEP needs no such "
+                      "step from cluster version 6 on, but may count a repeated row twice\n",
                       r->frozen_rows, r->frozen_rows == 1 ? "row is" : "rows are");
     }
 }

@@ -18,6 +18,8 @@ static const struct {
                       "Extend it with ALTER TABLE ... SET RETENTIONS, and copy again"},
     [COPY_FROZEN] = {"x-tidemark-frozen-rows",
                      "samples stored, but not counted in the frozen buckets of a materialized view",
+                     "The history of KEEP counts them from cluster version 6 on, a repeated one "
+                     "possibly twice. For another view: "
                      "Before they expire, run REFRESH MATERIALIZED VIEW ... RECOMPUTE FROZEN FROM "
                      "... TO ... for their times. That replaces the buckets of all series by what "
                      "the table has now"},

@@ -7,9 +7,10 @@ a known fault. So later answers are still judged exactly.
 """
 
 import collections
+import re
 from unittest.mock import ANY
 
-from model import LATER_VIEW, NEVER, STALE, floor, grouped
+from model import DOUBT, LATER_VIEW, NEVER, STALE, floor, grouped, timestamp
 
 SUMS, ENDS = ("count", "sum"), ("count", "first", "last")  # ENDS: where history has no sums
 NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
@@ -66,6 +67,15 @@ def explain(seen, measures, states):
     return "unexplained", []
 
 
+def partly_followed(counted, stored, stored_before):
+    """Yields the states of a frozen bucket in which only late rows have followed a change. Those
+    are the stored rows from some id on."""
+    before = {row.id for row in stored_before}
+    for first in sorted(before & {row.id for row in counted}):
+        yield [row for row in counted if row.id < first or row.id not in before] + [
+            row for row in stored if row.id >= first and row.id in before]
+
+
 class TableAudit:
     def __init__(self, run, name, table, old):
         self.run, self.name, self.table, self.old = run, name, table, old
@@ -75,9 +85,10 @@ class TableAudit:
         self.facts += ["no expired rows before"] * bool(old and not old.expired())
 
     def ask(self, text):
-        """The model follows the buckets of two kinds of gap, so it sets their warnings aside."""
+        """The model follows the buckets of some kinds of gap, so it sets their warnings aside."""
         reply = self.run.ask(text, 1)
-        self.gaps = [text for text in reply.warnings if STALE in text or LATER_VIEW in text]
+        self.gaps = [text for text in reply.warnings
+                     if re.search(f"{STALE}|{LATER_VIEW}|{DOUBT}", text)]
         reply.warnings = [text for text in reply.warnings if text not in self.gaps]
         return reply
 
@@ -180,7 +191,13 @@ class TableAudit:
                 continue
             state, rows = explain(seen, measures, [
                 *((state, rows.get(key, [])) for state, rows in candidates if rows is not None),
+                *(("unchanged", rows) for rows in partly_followed(
+                    old.get(key, []) if old and noun == "history" else [], stored.get(key, []),
+                    self.old.rows if self.old else [])),
                 ("complete", ideal)])
+            if noun == "history" and self.is_in_doubt(*key):
+                wanted[key] = ideal if state == "unexplained" else rows
+                continue
             # A bucket may catch up with the stored rows, if it loses no other row by that.
             if rows != stored.get(key) or {row.id for row in ideal} - {row.id for row in rows}:
                 was_frozen = earlier[0] and key[1] < earlier[0].frozen_until
@@ -193,6 +210,25 @@ class TableAudit:
                     f" {totals(ideal, measures)}")
             wanted[key] = rows
         summary.rows = [row for rows in wanted.values() for row in rows]
+
+    def is_in_doubt(self, job, start):
+        """Whether a query of this bucket warns of possible repeats. That is no excuse for the
+        first rows that are written into it."""
+        history = self.table.history
+
+        def is_stored(table):
+            return any(job in (None, row.job) and floor(row.time, history.width) == start
+                       for row in table.rows)
+        if "repeats" not in history.announced or (
+                "Write" in self.run.facts and is_stored(self.table) and not is_stored(self.old)
+                and (job, start) not in history.doubted):
+            return False
+        reply = self.run.ask(f"SELECT count(*) FROM {self.name} WHERE time >= '{timestamp(start)}'"
+                             f" AND time < '{timestamp(start + history.width)}'"
+                             + f" AND job = '{job}'" * bool(job), 1)
+        warns = any(re.search(DOUBT, text) for text in reply.warnings)
+        history.doubted |= {(job, start)} if warns else set()
+        return warns
 
     def judge(self, noun, is_frozen, state, facts, detail):
         run = self.run

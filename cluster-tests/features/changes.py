@@ -20,21 +20,21 @@ def explain_reach(run, name, start, end):
     for summary_name, summary in table.named_summaries(name).items():
         if start < summary.frozen_until:
             is_told |= run.told([summary_name.split("@")[0]],
-                                "still count|not counted in|samples are deleted")
+                                "still count|not counted in|count twice|samples are deleted")
         if getattr(summary, "has_offset", False) and end > summary.frozen_until:
             run.told([summary_name], OFFSET)
     if is_told and table.history:
         run.db.tables[name].history.announced |= {"changes"}
+        if run.facts & {"Write", "Update", "Race"}:
+            run.db.tables[name].history.announced |= {"repeats"}
 
 
 def note_announcements(run, name):
-    """A warning may say that history has no sums of a column, or no groups by job."""
+    """A warning may say that history has no groups by job."""
     table = run.db.tables[name]
     if not table.history:
         return
     omits = f'the history of "{name}" omits'
-    table.history.announced |= {c.lineage for field, c in table.columns.items()
-                                if c.type == "numeric" and run.told([field], f"{omits} sum")}
     if not table.kind.has_tags:
         run.told([field for field, c in table.columns.items() if c.type.startswith("int")],
                  f"{omits} groups")

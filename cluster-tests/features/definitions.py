@@ -252,13 +252,10 @@ class Convert(OfColumn):
         table.change(lambda rows: [row.having(lineage, row.values.get(lineage, 0) * self.factor
                                               or None) for row in rows])
         run.note(table, "conversion")
-        run.facts |= {"from numeric"} if old_type == "numeric" else set()
         if table.history:
             if self.factor > 1 and run.told([self.column], "begins again"):
                 table.history.announced |= {lineage}
-            if self.factor == 1 and "numeric" in (old_type, self.type):
-                run.told([self.column], "keeps only")
-            elif self.type != "float8" and old_type == "float8":
+            if self.type != "float8" and old_type == "float8":
                 run.told([self.column], "has its sums rounded")
             note_announcements(run, self.table)
 

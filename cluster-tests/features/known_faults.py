@@ -26,18 +26,6 @@ HISTORY, VIEW = "a wrong bucket of history", "a wrong bucket of view"
 WRONG_TABLE = ("other rows", "other columns", "other relations")
 
 FAULTS = [
-    # --- history: changes ---
-    Fault("late-series", "storage 9", "History hides the late rows of a series without buckets.",
-          HISTORY, {"Write", "frozen", "unchanged", "new bucket"}),
-    Fault("late-rows", "wrong 4", "History lacks a late row of a frozen bucket, and seems whole.",
-          HISTORY, {"Write", "frozen", "unchanged", "old bucket"}),
-    Fault("late-expiry", "storage 9", "Late rows count while history is empty, and leave none.",
-          HISTORY, {"purge", "frozen before", "no expired rows before"}),
-    # --- history: queries ---
-    Fault("late-hidden", "storage 9", "Some ranges of times hide late rows that others count.",
-          "a wrong answer", {"without the stored rows of frozen buckets"}),
-    Fault("late-samples", "storage 9", "PromQL counts either a frozen bucket or its late samples.",
-          "a wrong answer", {"via PromQL", "history lacks stored rows"}),
     # --- undo ---
     Fault("no-dry-run", NEW, "RESTORE has no DRY RUN.", "no dry run", set()),
     Fault("differing", "storage 7, first-week 2", "Rows with other values count as present.",
@@ -66,8 +54,6 @@ FAULTS = [
           VIEW, {"Restore", "frozen before", "lacks rows"}),
     Fault("old-bucket-view", "storage 1", "A frozen view takes the source's bucket unmerged.",
           VIEW, {"Restore", "frozen before", "as in the source"}),
-    Fault("restored-rows", "storage 9", "History does not count rows that RESTORE adds to it.",
-          HISTORY, {"Restore", "frozen before", "unchanged", "lacks rows"}),
     Fault("refusal-adds-column", NEW, "A refused RESTORE has already added a dropped column.",
           "other columns", {"Restore", "refused", "says: back with nulls"}),
     Fault("other-table", "storage 4", "After a swap of names, RESTORE reads the other table.",

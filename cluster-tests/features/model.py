@@ -24,6 +24,7 @@ NEVER, ALWAYS = -10**9, 10**9
 TYPES = ["int4", "int8", "float8", "numeric(15)", "numeric"]
 # The warnings of a query that meets a gap in the coverage.
 STALE, LACKING, LATER_VIEW = "may be out of date", "may be incomplete", "before the view was"
+DOUBT = "cannot tell whether late|written after their buckets"  # late rows that may be repeats
 new_id = itertools.count(1).__next__
 
 
@@ -92,8 +93,9 @@ class History(Summary):
     levels: tuple = ()
     excepted: frozenset = frozenset()  # lineages
     # Lineages, "job" or "rows": a statement said that history lacks them. "changes": a statement
-    # said that it does not reach the frozen buckets.
+    # said that it does not reach the frozen buckets. "repeats": a writer was told of them.
     announced: frozenset = frozenset()
+    doubted: frozenset = frozenset()  # the job and start of buckets that miscount, and say so
 
 
 @dataclasses.dataclass

@@ -5,7 +5,7 @@ import re
 
 from changes import Where
 from clients import Reply, plain
-from model import ALWAYS, DAY, DAYS, HOUR, LACKING, NEVER, ORIGIN, STALE, floor, grouped
+from model import ALWAYS, DAY, DAYS, DOUBT, HOUR, LACKING, NEVER, ORIGIN, STALE, floor, grouped
 from step import JOBS, Step, step
 
 TIE = "any"  # the first or last value of several rows with one time
@@ -155,16 +155,17 @@ class Query(Step):
             run.facts.add("reaches history")
             if any(row not in history.rows for row in table.rows):
                 run.facts.add("history lacks stored rows")
-            if equals(self.evaluate(table, table.expired() + [
-                    row for row in table.rows if row.time >= history.frozen_until])):
-                run.facts.add("without the stored rows of frozen buckets")
+            has_doubt = "repeats" in history.announced and run.told(words=DOUBT)
+            if has_doubt and history.doubted:
+                run.facts.add("unknown old values")
             is_stale = "changes" in history.announced and run.told([self.table], STALE)
             # The audit cannot follow the old values of a column that history lacks elsewhere.
             if is_stale and (self.needs(table) - {"job"}) & history.announced:
                 run.facts.add("unknown old values")
             reply.warnings = [part for text in reply.warnings
                               for part in re.split("; (?=the result|\")", text)
-                              if not (is_stale and STALE in part) and RESOLUTION not in part]
+                              if not (is_stale and STALE in part) and RESOLUTION not in part
+                              and not (has_doubt and re.search(DOUBT, part))]
             if any(re.search(SHORT, text) for text in reply.warnings) and run.told(
                     None if self.via == "PromQL" else [self.table], SHORT):
                 self.judge_warning(run, table, reply, equals(self.evaluate(table, table.rows)))
@@ -234,7 +235,7 @@ class CreateRule(Step):
         if table.history and query.reaches_history(table) and (
                 self.form != "plain" or not table.kind.has_tags):
             run.told([self.table], SHORT)
-        for subject, words in ("changes", STALE), ("rows", LACKING):
+        for subject, words in ("changes", STALE), ("rows", LACKING), ("repeats", DOUBT):
             if table.history and subject in table.history.announced:
                 run.told([self.table], words)
 

@@ -7,7 +7,7 @@ import re
 
 import audit
 from clients import NAMELESS, Client
-from model import Database
+from model import DOUBT, Database
 
 QUOTAS = ["max_tables", "max_columns", "max_series"]
 # Buckets that are stored just after a checkpoint cause this warning too, so it depends on timing.
@@ -18,6 +18,8 @@ OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows
 VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
                       r"|(?<=CHECKPOINT )\d+|, about \d+ rows?"
                       r"|(?<=older than )\d\w*|^[\w ]+(?= of .* will expire)")
+# These warnings depend on how far the refresher has come.
+TIMED = re.compile(f"{DOUBT}|count twice|not counted in frozen")
 LOST_BUCKETS = ". This affects "  # the rest of such a warning leaves cold buckets uncounted
 
 
@@ -106,7 +108,7 @@ class Run:
         self.script.sent += [f"  ERROR: {reply.error}"] * bool(reply.error)
         self.script.transcript.append((self.step, sorted(map(repr, reply.rows)), sorted(
             {VOLATILE.sub("_", text.partition(LOST_BUCKETS)[0])
-             for text in [reply.error, *reply.warnings]})))
+             for text in [reply.error, *reply.warnings] if not TIMED.search(text)})))
         if reply.error and not may_fail:
             self.fail("an error", reply.error, reply.error.split(":")[0])
         return reply

@@ -306,7 +306,7 @@ class Judge:
             "another query|cannot take the old buckets")
         for summary_name, summary in table.named_summaries(name).items():
             if any(row.time < summary.frozen_until for row in outcome.added):
-                run.told([summary_name], "not counted in")
+                run.told([summary_name], "not counted in|count twice")
             if outcome.added and getattr(summary, "has_offset", False):
                 run.told([summary_name], "start_offset")
 

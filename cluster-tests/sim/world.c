@@ -208,6 +208,7 @@ unsigned world_weaken_state_named(const char *name)
         {"rollup-hold", TSDB_WEAKEN_ROLLUP_HOLD},
         {"rollup-cutoff", TSDB_WEAKEN_ROLLUP_CUTOFF},
         {"rollup-frozen", TSDB_WEAKEN_ROLLUP_FROZEN},
+        {"rollup-late", TSDB_WEAKEN_ROLLUP_LATE},
         {"ended-waking", ENDED_WEAKEN_WAKING},
         {"ended-unreadable", ENDED_WEAKEN_UNREADABLE},
         {"ended-written", ENDED_WEAKEN_WRITTEN},

@@ -142,7 +142,7 @@ TEST(rollup_change, an_action_that_is_missing_or_unknown_is_refused)
 {
     EXPECT_UINT(read_body((struct bytes){0}), ERR_INVALID);
     struct buf body = make_body(ROLLUP_AWAIT);
-    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_COVER + 1);
+    wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, ROLLUP_ABSORB_COPIES + 1);
     EXPECT_UINT(read_body(buf_bytes(&body)), ERR_INVALID);
     buf_deinit(&body);
 }
@@ -234,4 +234,17 @@ TEST(rollup_change, records_of_gaps_and_of_buckets_are_read_apart)
     EXPECT(bytes_equal(record, bytes_of(gap, sizeof gap)));
     EXPECT(!rollup_change_next_gap(&in, &record));
     buf_deinit(&body);
+}
+
+TEST(rollup_change, the_actions_that_absorb_have_their_numbers_in_the_log)
+{
+    for (uint64_t number = 1; number <= 11; number++) {
+        struct buf body = {0};
+        struct rollup_change read;
+        wire_put_uint(&body, PB_ROLLUP_CHANGE_ACTION, number);
+        EXPECT_OK(rollup_change_read(buf_bytes(&body), &read, NULL));
+        EXPECT(rollup_action_absorbs(read.action) == (number >= 10));
+        EXPECT((read.action == ROLLUP_ABSORB_COPIES) == (number == 11));
+        buf_deinit(&body);
+    }
 }

@@ -150,6 +150,12 @@ enum err_code command_rights_check(const struct access *a, struct actor actor,
             return code;
         }
     }
+    struct rollup_change change;
+    if (command->kind == COMMAND_ROLLUP &&
+        rollup_change_read(command->body, &change, NULL) == ERR_OK &&
+        change.action == ROLLUP_ABSORB) { /* it precedes a purge */
+        return access_need(a, actor, ACCESS_DELETE, change.database, change.view, e);
+    }
     bool for_lines = actor.for_lines && rule->rights_for_lines != 0;
     switch (rule->need) {
     case NEED_LOGIN:

@@ -23,6 +23,7 @@
 #include "tsdb/catalog/history.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/effect/effect.h"
+#include "tsdb/rollup/late_marks.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/state/archive_state.h"
@@ -320,7 +321,7 @@ static enum err_code apply_expire(struct command_run *r, struct err *e)
         return err_set(e, ERR_INVALID, "the time that rows expire at is malformed");
     }
     struct version v = versions_copy(&r->db->versions);
-    rollup_expire(r->db, &v, now_ms);
+    rollup_expire(r->db, &v, now_ms, r->result->index);
     versions_put(&r->db->versions, v);
     return ERR_OK;
 }
@@ -368,6 +369,7 @@ static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
     }
     if (tsdb_cluster_version(db) < CLUSTER_VERSION_6 && version >= CLUSTER_VERSION_6) {
         upgrade_history(db, r->result->index);
+        late_marks_upgrade(db, r->result->index);
     }
     atomic_store(&db->cluster_version_index, r->result->index);
     atomic_store(&db->cluster_version, version);

@@ -131,6 +131,7 @@ static enum err_code check_history(const struct version *v, const struct scan_re
     }
     const struct rollup_state *s = rollups_find(v->rollups, levels[0]->id);
     return s->refresh_index != 0 && rollup_first_dirty(s) > r->until &&
+                   rollups_first_late(v->rollups, r->table->id) > r->until &&
                    !(is_proposal && is_behind(v->rollups, levels[0], r->until))
                ? ERR_OK
                : err_set(e, ERR_FULL,

@@ -28,6 +28,8 @@ static enum space_use use_of_bucket_change(const struct logged_effect *x)
     case ROLLUP_DISCARD:
         return x->series == SERIES_BY_KEYS ? SPACE_USE_DELETES : SPACE_USE_DROPS;
     case ROLLUP_AWAIT:
+    case ROLLUP_ABSORB:
+    case ROLLUP_ABSORB_COPIES:
         return SPACE_USE_REFRESHES;
     case ROLLUP_RECOMPUTE:
     case ROLLUP_LOAD:

@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "proto/cluster_version.h"
 #include "tsdb/store/write_batch.h"
 
 static uint32_t add_capped(uint32_t sum, uint64_t more)
@@ -162,9 +163,17 @@ static void put_example(const struct write_loss *loss, bool of_tag, const struct
 }
 
 static void put_history(enum write_loss_kind kind, const struct write_loss *loss,
-                        const struct table *level, struct buf *out)
+                        const struct catalog *catalog, struct buf *out)
 {
-    if (kind == WRITE_LOSS_FROZEN_ROWS) {
+    const struct table *level = write_loss_table(loss, catalog);
+    if (kind == WRITE_LOSS_FROZEN_ROWS && catalog_cluster_version(catalog) >= CLUSTER_VERSION_6) {
+        buf_printf(
+            out,
+            "%" PRIu64
+            " %s the frozen buckets of the history \"%s\"; a row between the first and last time "
+            "of such a bucket may count twice or not at all, so do not send expired rows again",
+            loss->count, loss->count == 1 ? "row joins" : "rows join", level->name);
+    } else if (kind == WRITE_LOSS_FROZEN_ROWS) {
         buf_printf(out,
                    "%" PRIu64
                    " %s stored but not counted in the history \"%s\", because its buckets of that "
@@ -197,7 +206,7 @@ void write_losses_describe(const struct write_losses *l, enum write_loss_kind ki
     } else if ((kind == WRITE_LOSS_FROZEN_ROWS || kind == WRITE_LOSS_FROZEN_DELETES) &&
                write_loss_table(loss, catalog) != NULL &&
                table_is_history(write_loss_table(loss, catalog))) {
-        put_history(kind, loss, write_loss_table(loss, catalog), out);
+        put_history(kind, loss, catalog, out);
     } else if (kind == WRITE_LOSS_FROZEN_ROWS) {
         buf_printf(out, "%" PRIu64 " %s stored but not counted in a materialized view", loss->count,
                    one ? "row is" : "rows are");

@@ -148,7 +148,8 @@ struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s)
     return p == NULL ? (struct rollup_use){0}
                      : (struct rollup_use){p->levels[0].view, atomic_load(&p->stored_count),
                                            atomic_load(&p->computed_count),
-                                           atomic_load(&p->lacks_aggregates)};
+                                           atomic_load(&p->lacks_aggregates),
+                                           atomic_load(&p->has_doubts)};
 }
 
 void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out)

@@ -56,6 +56,7 @@ struct rollup_use {
     uint64_t stored_count;    /* buckets read from the view */
     uint64_t computed_count;  /* buckets computed from rows */
     bool lacks_aggregates;    /* a bucket from LOAD HISTORY had no value for an aggregate */
+    bool has_doubts;          /* a bucket may count its late rows twice, or not at all */
 };
 struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s);
 

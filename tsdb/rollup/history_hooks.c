@@ -124,8 +124,8 @@ void history_freeze_stored(const struct tsdb *db, struct rollups **all, const st
     struct rollup_state *s = rollups_edit(all, view->id);
     int64_t dirty = rollup_first_dirty(s);
     rollups_freeze_stored(all, view->id, last);
-    if (dirty < s->frozen && table_is_history(view) &&
-        records_gaps(db->versions.current->catalog)) {
+    if (dirty < s->frozen && rollup_round_down(&s->scale, dirty) <= last &&
+        table_is_history(view) && records_gaps(db->versions.current->catalog)) {
         rollup_coverage_add(&s->coverage, (struct rollup_gap){.cause = GAP_LATE_ROWS,
                                                               .times = {dirty, s->frozen - 1}});
     }

@@ -12,6 +12,7 @@
 #include "tsdb/apply/row_insert.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/rollup/history_hooks.h"
+#include "tsdb/rollup/late_marks.h"
 #include "tsdb/rollup/rollup_export.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_refresh.h"
@@ -100,7 +101,7 @@ static void put_runs(struct store_change *c, const struct rollup_state *s, struc
 }
 
 static void carry_out(struct tsdb *db, const struct rollup_refresh *r, const struct table *view,
-                      uint64_t index)
+                      const struct rollup_coverage *gaps, uint64_t index)
 {
     const struct rollup_state *s = rollups_find(db->versions.current->rollups, view->id);
     struct store_change c = {.db = db, .view = view, .index = index};
@@ -113,6 +114,9 @@ static void carry_out(struct tsdb *db, const struct rollup_refresh *r, const str
             rollups_mark_stacked(&v.rollups, view->id,
                                  rollup_mark_of_all(db, index, m->first, m->last));
         }
+    }
+    for (size_t i = 0; i < gaps->count; i++) {
+        rollup_coverage_add(&rollups_edit(&v.rollups, view->id)->coverage, gaps->gaps[i]);
     }
     rollup_marks_clear(&rollups_edit(&v.rollups, view->id)->marks, &r->slice,
                        db_is_weakened(db, TSDB_WEAKEN_ROLLUP_CLEARING) ? index : r->index);
@@ -143,10 +147,17 @@ enum err_code rollup_apply_refresh(const struct effect_context *context, struct 
         return err_set(e, ERR_STATE, "the refresh may have read entries that are lost");
     }
     const struct table *view = catalog_table_of_id(now->catalog, r.view_id);
-    if (!has_valid_runs(view, r.series)) {
+    struct rollup_coverage gaps = {0};
+    struct cursor in = cursor_of(r.gaps);
+    if (in.size > 0 && catalog_cluster_version(now->catalog) >= CLUSTER_VERSION_6) {
+        rollup_coverage_decode(&in, &gaps);
+    }
+    if (!cursor_done(&in) || !has_valid_runs(view, r.series)) {
+        rollup_coverage_deinit(&gaps);
         return err_set(e, ERR_INVALID, "the buckets of a refresh are malformed");
     }
-    carry_out(db, &r, view, index);
+    carry_out(db, &r, view, &gaps, index);
+    rollup_coverage_deinit(&gaps);
     observers_announce(context, &(struct effect){.kind = EFFECT_REFRESH, .table = view});
     return ERR_OK;
 }
@@ -187,6 +198,13 @@ static enum err_code read_request(const struct catalog *catalog, struct bytes bo
     if (code != ERR_OK) {
         return code;
     }
+    if (rollup_action_absorbs(r->change.action)) {
+        r->source = r->view;
+        return catalog_cluster_version(catalog) >= CLUSTER_VERSION_6
+                   ? ERR_OK
+                   : cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_6,
+                                            "absorbing late rows");
+    }
     if (!table_is_rollup(r->view)) {
         return err_set(e, ERR_INVALID, "\"%s\" is not a materialized view", r->view->name);
     }
@@ -216,9 +234,12 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
 {
     struct request r;
     enum err_code code = read_request(catalog, body, &r, e);
+    if (code != ERR_OK || rollup_action_absorbs(r.change.action)) {
+        return code;
+    }
     /* Refuse changes to a closed view. A table rewrite is copying its frozen buckets and would miss
      * them. */
-    if (code == ERR_OK && !r.view->declared.is_filling && r.change.action != ROLLUP_AWAIT) {
+    if (!r.view->declared.is_filling && r.change.action != ROLLUP_AWAIT) {
         code = table_need_open(table_is_history(r.view) ? r.source : r.view, e);
     }
     struct rollup_record record = {0};
@@ -320,8 +341,8 @@ static void remove_frozen(const struct request *r, struct store_change *c, struc
 static void discard_dirty(const struct request *r, struct store_change *c,
                           const struct rollups *all)
 {
-    struct dirty_times dirty;
-    dirty_times_init(&dirty, &rollups_find(all, r->view->id)->marks);
+    struct dirty_times dirty = {0};
+    dirty_times_add(&dirty, &rollups_find(all, r->view->id)->marks, MARK_CHANGE, MARK_THAW);
     struct cursor in = cursor_of(r->body);
     for (struct bytes key; rollup_change_next_key(&in, &key);) {
         const struct series *s = series_set_find(r->source->series, series_key_hash(key), key);
@@ -443,6 +464,16 @@ static bool outdates_unfreezing(const struct version *v, const struct request *r
             (freezes && r->change.last < rollups_find(v->rollups, r->view->id)->frozen));
 }
 
+static struct effect absorb(const struct effect_context *c, const struct request *r)
+{
+    struct version v = versions_copy(&c->db->versions);
+    struct rollup_mark due = rollup_mark_of_all(c->db, c->index, INT64_MIN, r->change.last);
+    due.kind = r->change.action == ROLLUP_ABSORB ? MARK_ABSORB : MARK_ABSORB_COPIES;
+    late_marks_absorb(&v.rollups, r->source->id, due);
+    versions_put(&c->db->versions, v);
+    return (struct effect){.kind = EFFECT_NONE};
+}
+
 struct effect rollup_apply_change(const struct effect_context *context, struct bytes body)
 {
     struct tsdb *db = context->db;
@@ -450,6 +481,9 @@ struct effect rollup_apply_change(const struct effect_context *context, struct b
     struct request r;
     enum err_code code = read_request(db->versions.current->catalog, body, &r, NULL);
     CHECK(code == ERR_OK);
+    if (rollup_action_absorbs(r.change.action)) {
+        return absorb(context, &r);
+    }
     struct version v = versions_copy(&db->versions);
     int64_t dirty = rollup_first_dirty(rollups_find(v.rollups, r.view->id));
     struct store_change c = {.db = db, .view = r.view, .index = index};

@@ -283,6 +283,16 @@ struct bytes rollup_compute_strings(const struct rollup_compute *c)
     return buf_bytes(&c->strings);
 }
 
+bool rollup_compute_take_gap(struct rollup_compute *c, struct rollup_gap *out)
+{
+    struct rollup_coverage *doubts = c->reader != NULL ? rollup_reader_doubts(c->reader) : NULL;
+    if (doubts == NULL || doubts->count == 0) {
+        return false;
+    }
+    *out = doubts->gaps[--doubts->count];
+    return true;
+}
+
 uint64_t rollup_compute_work(const struct rollup_compute *c)
 {
     return c->engine != NULL ? rollup_window_work(c->window) : rollup_reader_work(c->reader);

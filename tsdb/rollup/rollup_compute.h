@@ -9,6 +9,7 @@
 
 struct bucket_words;
 struct rollup_compute;
+struct rollup_gap;
 
 /* A request to compute the buckets of a state view over the combined rows of some series. */
 struct rollup_task {
@@ -67,6 +68,8 @@ struct bytes rollup_compute_strings(const struct rollup_compute *c);
 struct bucket_words rollup_compute_bucket(struct rollup_compute *c, size_t i);
 /* Appends bucket i to a run (rollup_words.h). */
 void rollup_compute_put(struct rollup_compute *c, size_t i, struct buf *run, int64_t *before);
+/* Takes a gap that the buckets computed so far have by their late rows. False: none is left. */
+bool rollup_compute_take_gap(struct rollup_compute *c, struct rollup_gap *out);
 /* In the units of series_reader_work(). */
 uint64_t rollup_compute_work(const struct rollup_compute *c);
 

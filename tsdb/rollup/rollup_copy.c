@@ -240,3 +240,8 @@ enum err_code rollup_copy_next(struct rollup_copy *x, struct bytes *record, bool
     *record = buf_bytes(&x->record);
     return code;
 }
+
+bool rollup_copy_take_gap(struct rollup_copy *x, struct rollup_gap *out)
+{
+    return x->compute != NULL && rollup_compute_take_gap(x->compute, out);
+}

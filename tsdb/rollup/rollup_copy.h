@@ -24,6 +24,9 @@ void rollup_copy_close(struct rollup_copy *x); /* NULL is fine */
 MUST_CHECK enum err_code rollup_copy_next(struct rollup_copy *x, struct bytes *record, bool *done,
                                           struct err *e);
 
+/* Like rollup_compute_take_gap(). */
+bool rollup_copy_take_gap(struct rollup_copy *x, struct rollup_gap *out);
+
 /* The frozen boundary of a view. INT64_MIN: it has none, and there are no records. */
 int64_t rollup_frozen_in(const struct tsdb_view *v, const struct table *view);
 

@@ -164,6 +164,10 @@ static enum err_code compute_from(struct rollup_export *x, int64_t from, struct 
     struct err failure;
     enum err_code code =
         rollup_compute_run(x->compute, x->series, from, INT64_MAX, &x->reached, &failure);
+    for (struct rollup_gap gap; rollup_compute_take_gap(x->compute, &gap);) {
+        gap.series_hash = 0;
+        rollup_coverage_add(&x->coverage, gap);
+    }
     if (code == ERR_OK) {
         return ERR_OK;
     }

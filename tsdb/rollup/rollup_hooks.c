@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "tsdb/effect/effect.h"
 #include "tsdb/query/buckets.h"
+#include "tsdb/rollup/late_marks.h"
 #include "tsdb/rollup/rollup_state.h"
 
 /* A write may add several dirty marks, so that one stray row does not make years dirty. */
@@ -228,12 +229,40 @@ void rollup_admit_insert(const struct version *v, struct effect *x)
     x->times.first = lowest;
 }
 
+/* Marks the rows of an insert that lie behind the frozen boundary of a level of history. */
+static void mark_behind(struct tsdb *db, const struct effect *x, const struct rollup_state *s)
+{
+    struct late_rows l = {.scale = s->scale};
+    int64_t first = x->cutoff > x->table->time_floor ? x->cutoff : x->table->time_floor;
+    for (size_t row = 0; row < x->new->row_count; row++) {
+        int64_t time = write_batch_time(x->new, row);
+        if (time >= first && time < s->frozen) {
+            add_late(&l, time, write_batch_series(x->new, row)->series->id);
+        }
+    }
+    if (l.count > 0) {
+        struct version v = versions_copy(&db->versions);
+        for (size_t i = 0; i < l.count; i++) {
+            late_marks_add(&v.rollups, s->id, l.marks[i]);
+        }
+        versions_put(&db->versions, v);
+    }
+}
+
 static void mark_inserted(const struct effect_context *c, const struct effect *x)
 {
     struct late_rows l;
     if (begin_late(&l, c->db->versions.current->rollups, x->table->id) && x->times.first < l.end) {
         l.first = x->cutoff > l.first ? x->cutoff : l.first;
         mark_late(c->db, &l, x->new, NULL, c->index);
+        const struct versions *all = &c->db->versions;
+        const struct rollup_state *s = NULL;
+        for (size_t at = 0;
+             (s = rollups_next_of(all->current->rollups, x->table->id, &at)) != NULL;) {
+            if (x->times.first < s->frozen && !x->is_copy && late_marks_apply_to(all->current, s)) {
+                mark_behind(c->db, x, s);
+            }
+        }
     }
 }
 
@@ -267,6 +296,7 @@ void rollup_observe(const struct effect_context *c, const struct effect *x)
         break;
     case EFFECT_UPDATE:
         mark_rows(c->db, x->new, c->index);
+        late_marks_note_update(c->db, x);
         break;
     case EFFECT_REMOVE:
         mark_rows(c->db, x->old, c->index);
@@ -293,6 +323,7 @@ struct expiry {
     uint64_t now_ms;
     bool is_held;
     bool is_rounded;
+    bool awaits_late_rows;
 };
 
 /* Returns the highest retention cutoff that view 's' allows for its input, when the retention alone
@@ -309,7 +340,8 @@ static int64_t floor_for(const struct expiry *x, const struct rollup_state *s, i
     }
     floor = floor > s->frozen ? floor : s->frozen;
     for (size_t i = 0; x->is_held && i < s->marks.count; i++) {
-        floor = s->marks.items[i].first < floor ? s->marks.items[i].first : floor;
+        const struct rollup_mark *m = &s->marks.items[i];
+        floor = m->kind <= MARK_THAW && m->first < floor ? m->first : floor;
     }
     return floor;
 }
@@ -327,6 +359,8 @@ static int64_t floor_at(const void *expiry, const struct table *t)
         int64_t allowed = rollup_input_id(s) == t->id ? floor_for(x, s, due) : due;
         floor = allowed < floor ? allowed : floor;
     }
+    int64_t late = x->awaits_late_rows ? rollups_first_late(x->rollups, t->id) : INT64_MAX;
+    floor = late < floor ? late : floor;
     return floor > t->time_floor ? floor : t->time_floor;
 }
 
@@ -338,13 +372,34 @@ int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t
         t);
 }
 
+static void absorb_due_rows(const struct tsdb *db, struct version *next, uint64_t now_ms,
+                            uint64_t index)
+{
+    for (size_t i = 0; i < rollups_count(next->rollups); i++) {
+        const struct rollup_state *s = next->rollups->items[i];
+        int64_t due =
+            s->late.count > 0
+                ? rollup_floor_at(next, catalog_table_of_id(next->catalog, s->source_id), now_ms)
+                : INT64_MIN;
+        if (due > INT64_MIN) {
+            struct rollup_mark mark = rollup_mark_of_all(db, index, INT64_MIN, due - 1);
+            mark.kind = MARK_ABSORB;
+            late_marks_absorb(&next->rollups, s->source_id, mark);
+        }
+    }
+}
+
 /* The new cutoff is a bucket boundary of the view that limits it. It may fall inside a bucket of
  * another view. That bucket is then clean and due to expire, so it is frozen whole. */
-void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms)
+void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms, uint64_t index)
 {
-    const struct expiry x = {next->catalog, next->rollups, now_ms,
+    absorb_due_rows(db, next, now_ms, index);
+    const struct expiry x = {next->catalog,
+                             next->rollups,
+                             now_ms,
                              !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_HOLD),
-                             !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_CUTOFF)};
+                             !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_CUTOFF),
+                             !db_is_weakened(db, TSDB_WEAKEN_ROLLUP_LATE)};
     struct catalog *before = next->catalog;
     next->catalog = catalog_with_floors(before, floor_at, &x);
     rollups_set_time(&next->rollups, now_ms);

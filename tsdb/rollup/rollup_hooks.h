@@ -32,7 +32,7 @@ bool rollup_reads_tags(const struct version *v, uint64_t table_id);
  * it. Any thread. */
 int64_t rollup_floor_at(const struct version *v, const struct table *t, uint64_t now_ms);
 /* Advances the retention cutoffs in 'next', and freezes the buckets whose rows expire. */
-void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms);
+void rollup_expire(const struct tsdb *db, struct version *next, uint64_t now_ms, uint64_t index);
 
 /* Adds and removes view states after the catalog of 'next' has changed. */
 void rollup_follow_catalog(const struct tsdb *db, struct version *next);

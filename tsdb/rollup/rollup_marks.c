@@ -27,7 +27,7 @@ struct rollup_marks rollup_marks_copy(const struct rollup_marks *m)
                                  m->count};
 }
 
-static void append(struct rollup_marks *m, const struct rollup_mark *mark)
+void rollup_marks_append(struct rollup_marks *m, const struct rollup_mark *mark)
 {
     m->items = mem_grow(m->items, &m->capacity, m->count + 1, sizeof *m->items);
     m->items[m->count++] = *mark;
@@ -79,7 +79,8 @@ static void merge_neighbours(struct rollup_marks *m)
     size_t pair_count = 0;
     for (size_t i = 0; i + 1 < m->count; i++) {
         const struct rollup_mark *a = &m->items[i];
-        if (a[0].kind != MARK_THAW && a[1].kind != MARK_THAW) {
+        if (a[0].kind > MARK_THAW ? a[0].kind == a[1].kind
+                                  : a[0].kind < MARK_THAW && a[1].kind < MARK_THAW) {
             struct rollup_mark both = join(a, a + 1);
             pairs[pair_count++] =
                 (struct pair){area_of(&both) - fmax(area_of(a), area_of(a + 1)), i};
@@ -105,7 +106,7 @@ void rollup_marks_add(struct rollup_marks *m, const struct rollup_mark *mark)
     CHECK(mark->first <= mark->last);
     CHECK(mark->series_first <= mark->series_last);
     CHECK(m->count == 0 || m->items[m->count - 1].index <= mark->index);
-    append(m, mark);
+    rollup_marks_append(m, mark);
     if (m->count > ROLLUP_MARKS_MAX) {
         merge_neighbours(m);
     }
@@ -119,18 +120,18 @@ static void append_rest(struct rollup_marks *out, const struct rollup_mark *m,
     struct rollup_mark piece = *m;
     if (m->series_first < s->series_first) {
         piece.series_last = s->series_first - 1;
-        append(out, &piece);
+        rollup_marks_append(out, &piece);
     }
     if (m->series_last >= s->series_last && m->last > s->time_last) {
         piece.series_first = s->series_last;
         piece.series_last = s->series_last;
         piece.first = m->first > s->time_last ? m->first : s->time_last + 1;
-        append(out, &piece);
+        rollup_marks_append(out, &piece);
     }
     if (m->series_last > s->series_last) {
         piece = *m;
         piece.series_first = s->series_last + 1;
-        append(out, &piece);
+        rollup_marks_append(out, &piece);
     }
 }
 
@@ -141,7 +142,7 @@ void rollup_marks_clear(struct rollup_marks *m, const struct rollup_slice *slice
         const struct rollup_mark *mark = &m->items[i];
         if (mark->index > index || mark->series_last < slice->series_first ||
             mark->series_first > slice->series_last) {
-            append(&rest, mark);
+            rollup_marks_append(&rest, mark);
         } else {
             append_rest(&rest, mark, slice);
         }
@@ -155,7 +156,7 @@ void rollup_marks_freeze(struct rollup_marks *m, int64_t frozen)
     size_t count = 0;
     for (size_t i = 0; i < m->count; i++) {
         struct rollup_mark mark = m->items[i];
-        if (mark.kind != MARK_THAW && mark.first < frozen) {
+        if (mark.kind < MARK_THAW && mark.first < frozen) {
             mark.first = frozen;
         }
         if (mark.first <= mark.last) {
@@ -194,10 +195,10 @@ void rollup_marks_decode(struct cursor *in, struct rollup_marks *out)
         mark.series_last = cursor_varint(in);
         uint8_t kind = cursor_u8(in);
         in->bad = in->bad || mark.index < index || mark.first > mark.last ||
-                  mark.series_first > mark.series_last || kind > MARK_THAW;
+                  mark.series_first > mark.series_last || kind > MARK_ABSORB_COPIES;
         mark.kind = in->bad ? MARK_CHANGE : (enum mark_kind)kind;
         index = mark.index;
-        append(out, &mark);
+        rollup_marks_append(out, &mark);
     }
 }
 
@@ -218,7 +219,20 @@ static int compare_firsts(const void *a, const void *b)
 
 void dirty_times_init(struct dirty_times *d, const struct rollup_marks *m)
 {
-    *d = (struct dirty_times){.marks = rollup_marks_copy(m), .series_first = 1, .series_last = 0};
+    *d = (struct dirty_times){0};
+    dirty_times_add(d, m, MARK_CHANGE, MARK_ABSORB_COPIES);
+}
+
+void dirty_times_add(struct dirty_times *d, const struct rollup_marks *m, enum mark_kind first,
+                     enum mark_kind last)
+{
+    d->series_first = 1;
+    d->series_last = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        if (m->items[i].kind >= first && m->items[i].kind <= last) {
+            rollup_marks_append(&d->marks, &m->items[i]);
+        }
+    }
     if (d->marks.count > 1) {
         qsort(d->marks.items, d->marks.count, sizeof *d->marks.items, compare_firsts);
     }
@@ -267,4 +281,15 @@ const struct time_ranges *dirty_times_of(struct dirty_times *d, uint64_t series_
         d->series_last = last < d->series_last ? last : d->series_last;
     }
     return &d->ranges;
+}
+
+struct time_range dirty_times_from(struct dirty_times *d, uint64_t series_id, int64_t time)
+{
+    const struct time_ranges *ranges = dirty_times_of(d, series_id);
+    for (size_t i = 0; i < ranges->count; i++) {
+        if (ranges->items[i].last >= time) {
+            return ranges->items[i];
+        }
+    }
+    return (struct time_range){INT64_MAX, INT64_MAX};
 }

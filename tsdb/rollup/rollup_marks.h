@@ -22,6 +22,10 @@ enum mark_kind {
     MARK_CHANGE,
     MARK_FILL, /* the buckets have never been computed */
     MARK_THAW, /* frozen buckets that a user wants recomputed; such a mark is never merged */
+    /* The rest are frozen buckets with late rows (late_marks.h). They merge only with their own kind. */
+    MARK_LATE,
+    MARK_ABSORB,
+    MARK_ABSORB_COPIES,
 };
 
 struct rollup_mark {
@@ -54,9 +58,11 @@ struct rollup_marks rollup_marks_copy(const struct rollup_marks *m);
 
 /* Appends a mark, whose index must not be below that of any mark in the list. */
 void rollup_marks_add(struct rollup_marks *m, const struct rollup_mark *mark);
+/* The same without a check, and without merging. */
+void rollup_marks_append(struct rollup_marks *m, const struct rollup_mark *mark);
 /* Removes the refreshed slice from the marks whose log index is at most 'index'. */
 void rollup_marks_clear(struct rollup_marks *m, const struct rollup_slice *slice, uint64_t index);
-/* Takes the times before 'frozen' out of all marks other than MARK_THAW. */
+/* Takes the times before 'frozen' out of the marks of MARK_CHANGE and MARK_FILL. */
 void rollup_marks_freeze(struct rollup_marks *m, int64_t frozen);
 
 void rollup_marks_encode(const struct rollup_marks *m, struct buf *out);
@@ -87,8 +93,14 @@ struct dirty_times {
 };
 
 void dirty_times_init(struct dirty_times *d, const struct rollup_marks *m);
+/* Adds the marks of an inclusive range of kinds. Accepts a zeroed struct. */
+void dirty_times_add(struct dirty_times *d, const struct rollup_marks *m, enum mark_kind first,
+                     enum mark_kind last);
 void dirty_times_deinit(struct dirty_times *d); /* accepts a zeroed struct */
 /* Returns the dirty time ranges of a series. They are valid until the next call. */
 const struct time_ranges *dirty_times_of(struct dirty_times *d, uint64_t series_id);
+
+/* Returns the first range that does not end before 'time', or one that begins at INT64_MAX. */
+struct time_range dirty_times_from(struct dirty_times *d, uint64_t series_id, int64_t time);
 
 #endif

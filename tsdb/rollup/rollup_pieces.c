@@ -9,7 +9,7 @@ void rollup_pieces_init(struct rollup_pieces *r, const struct rollup_plan *plan)
 {
     *r = (struct rollup_pieces){.plan = plan};
     for (size_t i = 0; plan != NULL && i < plan->level_count; i++) {
-        dirty_times_init(&r->dirty[i], &plan->levels[i].state->marks);
+        dirty_times_add(&r->dirty[i], &plan->levels[i].state->marks, MARK_CHANGE, MARK_THAW);
     }
 }
 

@@ -35,6 +35,7 @@ struct rollup_plan {
     _Atomic uint64_t stored_count; /* statistics for struct rollup_use */
     _Atomic uint64_t computed_count;
     atomic_bool lacks_aggregates;
+    atomic_bool has_doubts;
 };
 
 /* Sets r->rollup, which stays NULL if no view helps. It lives in the request's arena. For the two

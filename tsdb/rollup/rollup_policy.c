@@ -2,8 +2,10 @@
 /* Detects changes that reach frozen buckets, or buckets older than a view's start_offset. */
 #include "tsdb/rollup/rollup_policy.h"
 
+#include "tsdb/rollup/late_marks.h"
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/rollup_twins.h"
 
 enum { MONTH_DAYS = 30, DAY_MS = 86400000 };
 
@@ -23,34 +25,54 @@ static int64_t first_kept(const struct version *v, const struct rollup_state *s,
                            table_floor_at(catalog_table_of_id(v->catalog, s->id)->store, now_ms));
 }
 
-/* Does not count rows before the table's cutoff, which are reported as expired, or rows past the
- * view's own retention. */
-static void count_frozen(const struct tsdb *db, const struct write_batch *w, int64_t cutoff,
-                         struct write_losses *losses)
+/* With 'store', it counts only the rows of series that have buckets there. */
+static uint64_t count_rows(const struct write_batch *w, int64_t first, int64_t end,
+                           const struct table *store)
 {
+    uint64_t count = 0;
+    const struct write_series *known = NULL;
+    bool counts = true;
+    for (size_t row = 0; row < w->row_count; row++) {
+        if (write_batch_time(w, row) < first || write_batch_time(w, row) >= end) {
+            continue;
+        }
+        if (store != NULL && write_batch_series(w, row) != known) {
+            known = write_batch_series(w, row);
+            counts = known->series == NULL || rollup_twin_exists(store, known->series->id);
+        }
+        count += counts ? 1 : 0;
+    }
+    return count;
+}
+
+/* Does not count rows before the table's cutoff, which are reported as expired, or rows past the
+ * view's own retention. A view that leaves rows out goes before a level, which only may count them twice. */
+static void count_frozen(const struct tsdb *db, const struct effect *x, struct write_losses *losses)
+{
+    const struct write_batch *w = x->new;
     const struct version *v = db->versions.current;
     uint64_t now_ms = tsdb_commit_time_us(db) / 1000;
-    struct write_losses most = {0};
+    struct write_loss of_view = {0};
+    struct write_loss of_level = {0};
     const struct rollup_state *s = NULL;
     for (size_t at = 0; (s = rollups_next_of(v->rollups, w->table->id, &at)) != NULL;) {
         int64_t first = w->table->time_floor;
-        first = cutoff > first ? cutoff : first;
-        if (first >= s->frozen) {
+        first = x->cutoff > first ? x->cutoff : first;
+        if (first >= s->frozen || (x->kind == EFFECT_INSERT && x->times.first >= s->frozen)) {
             continue;
         }
         int64_t kept = first_kept(v, s, now_ms);
         first = kept > first ? kept : first;
-        uint64_t count = 0;
-        for (size_t row = 0; row < w->row_count; row++) {
-            count +=
-                write_batch_time(w, row) >= first && write_batch_time(w, row) < s->frozen ? 1 : 0;
-        }
-        if (count > most.of[WRITE_LOSS_FROZEN_ROWS].count) {
-            most.of[WRITE_LOSS_FROZEN_ROWS] =
-                (struct write_loss){.count = count, .table_id = s->id};
+        bool joins = late_marks_apply_to(v, s);
+        struct write_loss *most = joins ? &of_level : &of_view;
+        uint64_t count = count_rows(w, first, s->frozen,
+                                    joins ? catalog_table_of_id(v->catalog, s->id)->store : NULL);
+        if (count > most->count) {
+            *most = (struct write_loss){.count = count, .table_id = s->id};
         }
     }
-    write_losses_add(losses, &most);
+    write_losses_add(losses, &(struct write_losses){.of[WRITE_LOSS_FROZEN_ROWS] =
+                                                        of_view.count > 0 ? of_view : of_level});
 }
 
 static void count_frozen_delete(const struct tsdb *db, uint64_t table_id, struct time_range times,
@@ -187,7 +209,7 @@ void rollup_policy_observe(const struct effect_context *c, const struct effect *
     switch (x->kind) {
     case EFFECT_INSERT:
     case EFFECT_UPDATE:
-        count_frozen(c->db, x->new, x->cutoff, c->losses);
+        count_frozen(c->db, x, c->losses);
         count_followed_rows(c->db, x->new, x->cutoff, c->losses);
         break;
     case EFFECT_REMOVE:

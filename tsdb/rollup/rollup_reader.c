@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
 #include "tsdb/rollup/history_read.h"
+#include "tsdb/rollup/late_reader.h"
 #include "tsdb/rollup/rollup.h"
 #include "tsdb/rollup/rollup_pieces.h"
 #include "tsdb/rollup/rollup_twins.h"
@@ -27,6 +28,7 @@ struct level_reader {
     struct aggregate *stored;    /* for each aggregate, the one whose words are read */
     struct further *further;     /* for each aggregate */
     struct twin_room twin;
+    struct late_reader *late; /* NULL: the level has no late rows */
     struct series_reader *reader;
     struct rows rows;
 };
@@ -38,6 +40,7 @@ struct rollup_reader {
     size_t level_count;
     struct series_reader *reader; /* reads the raw rows */
     struct rows rows;
+    struct rollup_coverage doubts;
     size_t batch_max;
     uint64_t work;
     /* The series that is being read. */
@@ -103,6 +106,10 @@ struct rollup_reader *rollup_reader_new(const struct tsdb_view *v, const struct 
     x->level_count = x->plan != NULL ? x->plan->level_count : 0;
     for (size_t i = 0; i < x->level_count; i++) {
         open_level(&x->levels[i], v, r, &x->plan->levels[i]);
+        if (x->plan->reads_frozen) {
+            x->levels[i].late =
+                late_reader_open(v, x->plan->levels[i].view, x->levels[i].reader, &x->doubts);
+        }
     }
     rollup_pieces_init(&x->pieces, x->plan);
     x->reader = series_reader_new(v, r);
@@ -118,6 +125,7 @@ void rollup_reader_close(struct rollup_reader *r)
     }
     for (size_t i = 0; i < r->level_count; i++) {
         struct level_reader *l = &r->levels[i];
+        late_reader_close(l->late);
         series_reader_close(l->reader);
         rows_deinit(&l->rows);
         mem_free(l->stored);
@@ -127,6 +135,7 @@ void rollup_reader_close(struct rollup_reader *r)
     series_reader_close(r->reader);
     rows_deinit(&r->rows);
     rollup_pieces_deinit(&r->pieces);
+    rollup_coverage_deinit(&r->doubts);
     mem_free(r);
 }
 
@@ -244,7 +253,9 @@ static enum err_code read_stored(struct rollup_reader *r, struct buckets *out, s
 {
     const struct rollup_piece *p = &r->pieces.items[r->at];
     struct level_reader *l = &r->levels[p->level];
-    if (!r->begun) {
+    if (!r->begun && l->late != NULL) {
+        late_reader_begin(l->late, r->series, p->first, p->last);
+    } else if (!r->begun) {
         const struct series *twin = rollup_twin_find(l->request.table, r->series->id, &l->twin);
         if (twin == NULL) {
             *done = true;
@@ -253,7 +264,12 @@ static enum err_code read_stored(struct rollup_reader *r, struct buckets *out, s
         series_reader_begin_within(l->reader, twin, p->first, p->last);
     }
     rows_clear(&l->rows);
-    enum err_code code = series_reader_next(l->reader, &l->rows, r->batch_max, done, e);
+    enum err_code code = l->late != NULL
+                             ? late_reader_next(l->late, &l->rows, r->batch_max, done, e)
+                             : series_reader_next(l->reader, &l->rows, r->batch_max, done, e);
+    if (r->doubts.count > 0) {
+        atomic_store_explicit(&r->plan->has_doubts, true, memory_order_relaxed);
+    }
     l->rows.series_id = r->series->id;
     return code == ERR_OK ? add_stored(r, l, out, group, e) : code;
 }
@@ -274,11 +290,16 @@ enum err_code rollup_reader_read(struct rollup_reader *r, struct buckets *out, s
     return code;
 }
 
+struct rollup_coverage *rollup_reader_doubts(struct rollup_reader *r)
+{
+    return &r->doubts;
+}
+
 uint64_t rollup_reader_work(const struct rollup_reader *r)
 {
     uint64_t work = r->work + series_reader_work(r->reader);
     for (size_t i = 0; i < r->level_count; i++) {
-        work += series_reader_work(r->levels[i].reader);
+        work += series_reader_work(r->levels[i].reader) + late_reader_work(r->levels[i].late);
     }
     return work;
 }

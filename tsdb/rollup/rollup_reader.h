@@ -13,6 +13,7 @@
 #include "tsdb/query/scan_request.h"
 #include "tsdb/view.h"
 
+struct rollup_coverage;
 struct rollup_reader;
 
 /* A request without a plan reads only rows. */
@@ -28,6 +29,8 @@ void rollup_reader_begin(struct rollup_reader *r, const struct series *s, int64_
 MUST_CHECK enum err_code rollup_reader_read(struct rollup_reader *r, struct buckets *out,
                                             size_t group, bool *done, struct err *e);
 
+/* The buckets read so far whose late rows are in doubt (late_join.h). */
+struct rollup_coverage *rollup_reader_doubts(struct rollup_reader *r);
 /* In the units of series_reader_work(). */
 uint64_t rollup_reader_work(const struct rollup_reader *r);
 

@@ -49,13 +49,15 @@ static void open_refresher(struct refresher *r, const struct tsdb_view *v,
 {
     const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
     CHECK(view != NULL);
+    /* Only a read of the level itself joins late rows with its frozen buckets. */
+    uint64_t through_id = rollup_first_late(s) < INT64_MAX ? s->id : s->parent_id;
     *r = (struct refresher){
         .store = view->store,
         .source = catalog_table_of_id(v->version->catalog, s->source_id),
         .lacks_room = loaded_series_lack_room(v->loaded),
         .scale = s->scale,
         .word_count = rollup_word_count(&view->declared.rollup),
-        .compute = rollup_compute_open(v, view, s->parent_id, engine),
+        .compute = rollup_compute_open(v, view, through_id, engine),
         .request = {.table = view->store, .from = INT64_MIN, .until = INT64_MAX},
     };
     dirty_times_init(&r->dirty, &s->marks);
@@ -338,6 +340,22 @@ static const struct rollup_state *find_dirty(const struct version *v, struct rol
     return NULL;
 }
 
+static void put_gaps(struct refresher *r, struct buf *body)
+{
+    struct rollup_coverage gaps = {0};
+    for (struct rollup_gap gap; rollup_compute_take_gap(r->compute, &gap);) {
+        rollup_coverage_add(&gaps, gap);
+    }
+    if (gaps.count > 0) {
+        struct buf encoded = {0};
+        rollup_coverage_encode(&gaps, &encoded);
+        buf_put_varint(body, 0);
+        buf_put_blob(body, buf_bytes(&encoded));
+        buf_deinit(&encoded);
+    }
+    rollup_coverage_deinit(&gaps);
+}
+
 enum err_code rollup_refresh_make(const struct tsdb_view *v, struct rollup_engine *engine,
                                   struct rollup_pass *pass, struct buf *body, struct err *e)
 {
@@ -362,6 +380,7 @@ enum err_code rollup_refresh_make_within(const struct tsdb_view *v, struct rollu
     struct series_cursor *cursor = open_series(v, s, slice.series_first);
     enum err_code code = series_cursor_close(cursor, put_slice(&r, cursor, &slice, e), e);
     if (code == ERR_OK) {
+        put_gaps(&r, body);
         buf_put_varint(body, s->id);
         buf_put_varint(body, v->index);
         buf_put_varint(body, slice.series_first);
@@ -418,6 +437,12 @@ enum err_code rollup_refresh_read(struct bytes body, struct rollup_refresh *out,
 {
     struct cursor in = cursor_of(body);
     out->view_id = cursor_varint(&in);
+    out->gaps = (struct bytes){0};
+    if (out->view_id == 0) {
+        out->gaps = cursor_blob(&in);
+        in.bad = in.bad || out->gaps.size == 0;
+        out->view_id = cursor_varint(&in);
+    }
     out->index = cursor_varint(&in);
     out->slice.series_first = cursor_varint(&in);
     out->slice.series_last = cursor_varint(&in);

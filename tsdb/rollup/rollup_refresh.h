@@ -2,10 +2,10 @@
 /* Makes the body of a ROLLUP_REFRESH command: the dirty buckets of a slice of the series, as far as
  * they differ from the stored ones. Only the leader makes it, and every node applies it.
  *
- *   body:    view id | index | series first | series last | time last i64 | series ...
+ *   body:    [0 | gaps blob] | view id | index | series first | series last | time last i64 | series ...
  *   series:  key blob | run blob (rollup_words.h)
  *
- * Numbers without a size are varints. 'index' is that of the state that was read. The key is that of
+ * Numbers without a size are varints. The gaps (rollup_coverage.h) come from late rows, and need cluster version 6. 'index' is that of the state that was read. The key is that of
  * a series of the source.
  *
  * A pass goes through the views by id, and through the series of each by id. New marks behind it
@@ -60,6 +60,7 @@ struct rollup_refresh {
     uint64_t index;
     struct rollup_slice slice;
     struct bytes series; /* borrowed from the body */
+    struct bytes gaps;   /* likewise; empty without any */
 };
 
 /* Decodes the header of a ROLLUP_REFRESH body, and leaves the series encoded. ERR_INVALID: it is

@@ -24,6 +24,7 @@ static void unref_state(struct rollup_state *s)
 {
     if (--s->references == 0) {
         rollup_marks_deinit(&s->marks);
+        rollup_marks_deinit(&s->late);
         rollup_coverage_deinit(&s->coverage);
         mem_free(s);
     }
@@ -146,6 +147,7 @@ static struct rollup_state *copy_state(const struct rollup_state *s)
                                   .refresh_index = s->refresh_index,
                                   .awaited_index = s->awaited_index,
                                   .coverage = rollup_coverage_copy(&s->coverage),
+                                  .late = rollup_marks_copy(&s->late),
                                   .marks = rollup_marks_copy(&s->marks)};
     return copy;
 }
@@ -273,16 +275,40 @@ void rollup_freeze(struct rollup_state *s, int64_t frozen)
 
 bool rollup_can_freeze(const struct rollup_state *s, int64_t last)
 {
-    bool can = last < s->watermark;
+    bool can = last < s->watermark && last < rollup_first_late(s);
     for (size_t i = 0; can && i < s->marks.count; i++) {
         can = last < s->marks.items[i].first;
     }
     return can;
 }
 
-int64_t rollup_first_dirty(const struct rollup_state *s)
+int64_t rollup_first_late(const struct rollup_state *s)
 {
     int64_t first = INT64_MAX;
+    for (size_t i = 0; i < s->late.count; i++) {
+        first = s->late.items[i].first < first ? s->late.items[i].first : first;
+    }
+    for (size_t i = 0; i < s->marks.count; i++) {
+        const struct rollup_mark *m = &s->marks.items[i];
+        first = m->kind >= MARK_ABSORB && m->first < first ? m->first : first;
+    }
+    return first;
+}
+
+int64_t rollups_first_late(const struct rollups *all, uint64_t table_id)
+{
+    int64_t first = INT64_MAX;
+    const struct rollup_state *s = NULL;
+    for (size_t at = 0; (s = rollups_next_of(all, table_id, &at)) != NULL;) {
+        int64_t own = rollup_first_late(s);
+        first = own < first ? own : first;
+    }
+    return first;
+}
+
+int64_t rollup_first_dirty(const struct rollup_state *s)
+{
+    int64_t first = rollup_first_late(s);
     for (size_t i = 0; i < s->marks.count; i++) {
         const struct rollup_mark *m = &s->marks.items[i];
         if (m->kind != MARK_THAW && m->first < first) {
@@ -332,6 +358,28 @@ int64_t rollup_time_at(const struct table *store, int64_t ms)
 
 /* --- encoding --- */
 
+static void encode_marks(const struct rollup_state *s, struct buf *out)
+{
+    struct rollup_marks all = rollup_marks_copy(&s->late);
+    for (size_t i = 0; i < s->marks.count; i++) {
+        rollup_marks_append(&all, &s->marks.items[i]);
+    }
+    rollup_marks_encode(&all, out);
+    rollup_marks_deinit(&all);
+}
+
+static void decode_marks(struct cursor *in, struct rollup_state *s)
+{
+    struct rollup_marks all = {0};
+    rollup_marks_decode(in, &all);
+    for (size_t i = 0; i < all.count; i++) {
+        const struct rollup_mark *m = &all.items[i];
+        in->bad = in->bad || (m->kind == MARK_LATE && (m->index != 0 || m->last == INT64_MAX));
+        rollup_marks_append(m->kind == MARK_LATE ? &s->late : &s->marks, m);
+    }
+    rollup_marks_deinit(&all);
+}
+
 void rollups_encode(const struct rollups *r, struct buf *out)
 {
     if (r == NULL) {
@@ -347,7 +395,7 @@ void rollups_encode(const struct rollups *r, struct buf *out)
         buf_put_u64(out, (uint64_t)s->frozen);
         buf_put_varint(out, s->refresh_index);
         buf_put_varint(out, s->awaited_index);
-        rollup_marks_encode(&s->marks, out);
+        encode_marks(s, out);
         has_gaps |= s->coverage.count > 0;
     }
     for (size_t i = 0; has_gaps && i < r->count; i++) {
@@ -368,7 +416,7 @@ struct rollups *rollups_decode(struct cursor *in, const struct catalog *c)
         s->frozen = (int64_t)cursor_u64(in);
         s->refresh_index = cursor_varint(in);
         s->awaited_index = cursor_varint(in);
-        rollup_marks_decode(in, &s->marks);
+        decode_marks(in, s);
         in->bad = in->bad || id != s->id || s->frozen > s->watermark;
     }
     bool has_gaps = in->size > 0;

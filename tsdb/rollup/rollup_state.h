@@ -32,6 +32,7 @@ struct rollup_state {
     uint64_t refresh_index; /* log index of the last change to the stored buckets */
     uint64_t awaited_index; /* a user waits for the dirty marks up to this index to be cleared */
     struct rollup_marks marks;
+    struct rollup_marks late; /* those of MARK_LATE; they are encoded before the others */
     struct rollup_coverage coverage;
 };
 
@@ -93,7 +94,11 @@ void rollups_mark_stacked(struct rollups **r, uint64_t id, struct rollup_mark ma
 void rollup_freeze(struct rollup_state *s, int64_t frozen);
 /* Whether all buckets with times up to 'last' are frozen, or stored and clean. */
 bool rollup_can_freeze(const struct rollup_state *s, int64_t last);
-/* The start of the first dirty bucket that is not frozen. INT64_MAX: there is none. */
+/* The start of the first bucket whose late rows are not absorbed yet. INT64_MAX: there is none. */
+int64_t rollup_first_late(const struct rollup_state *s);
+/* The same for all levels of a table. */
+int64_t rollups_first_late(const struct rollups *all, uint64_t table_id);
+/* The start of the first bucket that lacks a change of its rows. INT64_MAX: there is none. */
 int64_t rollup_first_dirty(const struct rollup_state *s);
 /* Freezes the stored buckets of view 'id' up to time 'last'. */
 void rollups_freeze_stored(struct rollups **r, uint64_t id, int64_t last);

@@ -6,6 +6,8 @@
 #include "base/mem.h"
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/ended_set.h"
+#include "tsdb/query/scan_protobuf.h"
+#include "tsdb/rollup/delete_rule.h"
 #include "tsdb/rollup/rollup_apply.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/state/db.h"
@@ -187,4 +189,23 @@ struct rollup_work tsdb_rollup_work(struct tsdb *db, uint64_t now_ms)
     work.is_urgent |= work.is_awaited;
     version_unpin(v);
     return work;
+}
+
+void tsdb_rollup_prepare_purge(struct tsdb *db, struct bytes request, struct buf *body)
+{
+    struct version *v = versions_pin(&db->versions);
+    struct scan_request r;
+    if (scan_protobuf_read_delete(&r, v->catalog, request, false, NULL) == ERR_OK) {
+        const struct time_range times = {r.from, r.until};
+        if (delete_shape_of(DELETE_BY_COMMAND, r.filter_count > 0, times).is_purge &&
+            rollups_first_late(v->rollups, r.table->id) <= r.until) {
+            rollup_change_put(body,
+                              &(struct rollup_change){.database = bytes_str(r.table->database),
+                                                      .view = bytes_str(r.table->name),
+                                                      .action = ROLLUP_ABSORB,
+                                                      .last = r.until});
+        }
+        scan_request_deinit(&r);
+    }
+    version_unpin(v);
 }

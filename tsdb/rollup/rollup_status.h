@@ -38,5 +38,7 @@ struct rollup_work {
     bool is_awaited; /* the same, but filling alone does not count */
 };
 struct rollup_work tsdb_rollup_work(struct tsdb *db, uint64_t now_ms);
+/* If an encoded DeleteRequest is a purge of late rows, appends the ROLLUP that has them absorbed. */
+void tsdb_rollup_prepare_purge(struct tsdb *db, struct bytes request, struct buf *body);
 
 #endif

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "tsdb/query/series_reader.h"
+#include "tsdb/rollup/late_reader.h"
 #include "tsdb/rollup/rollup_state.h"
 #include "tsdb/rollup/rollup_twins.h"
 
@@ -19,6 +20,7 @@ struct column_reader {
     uint32_t positions[ROLLUP_PIECES_MAX];
     struct scan_request request;
     struct series_reader *reader;
+    struct late_reader *late; /* NULL: there are no late rows */
     struct rows rows;
     size_t at;
     bool is_done;
@@ -36,6 +38,7 @@ struct rollup_stored {
     struct column_reader tails;
     bool has_begun_tails;
     struct buf joined;
+    struct rollup_coverage doubts;
 };
 
 static void open_columns(const struct rollup_stored *r, struct column_reader *c, size_t count)
@@ -68,6 +71,8 @@ struct rollup_stored *rollup_stored_open(const struct tsdb_view *v, const struct
 void rollup_stored_close(struct rollup_stored *r)
 {
     if (r != NULL) {
+        late_reader_close(r->heads.late);
+        rollup_coverage_deinit(&r->doubts);
         series_reader_close(r->heads.reader);
         series_reader_close(r->tails.reader);
         rows_deinit(&r->heads.rows);
@@ -89,6 +94,7 @@ static void begin_columns(const struct rollup_stored *r, struct column_reader *c
 
 void rollup_stored_begin(struct rollup_stored *r, uint64_t series_id, int64_t first, int64_t last)
 {
+    CHECK(r->heads.late == NULL);
     r->twin = rollup_twin_find(r->store, series_id, &r->room);
     r->last = last;
     r->has_begun_tails = false;
@@ -102,7 +108,9 @@ static enum err_code fill(struct column_reader *c, struct err *e)
     while (code == ERR_OK && c->at == c->rows.count && !c->is_done) {
         rows_clear(&c->rows);
         c->at = 0;
-        code = series_reader_next(c->reader, &c->rows, BATCH_ROWS, &c->is_done, e);
+        code = c->late != NULL
+                   ? late_reader_next(c->late, &c->rows, BATCH_ROWS, &c->is_done, e)
+                   : series_reader_next(c->reader, &c->rows, BATCH_ROWS, &c->is_done, e);
     }
     return code;
 }
@@ -124,7 +132,26 @@ struct rollup_stored *rollup_stored_open_words(const struct tsdb_view *v, const 
     }
     r->heads.is_done = true;
     open_columns(r, &r->heads, count);
+    r->heads.late = late_reader_open(v, view, r->heads.reader, &r->doubts);
     return r;
+}
+
+void rollup_stored_begin_series(struct rollup_stored *r, const struct series *s, int64_t first,
+                                int64_t last)
+{
+    if (r->heads.late == NULL) {
+        rollup_stored_begin(r, s->id, first, last);
+        return;
+    }
+    r->twin = rollup_twin_find(r->store, s->id, &r->room);
+    r->heads.at = r->heads.rows.count;
+    r->heads.is_done = false;
+    late_reader_begin(r->heads.late, s, first, last);
+}
+
+bool rollup_stored_has_doubts(const struct rollup_stored *r)
+{
+    return r->doubts.count > 0;
 }
 
 enum err_code rollup_stored_next_words(struct rollup_stored *r, const struct rows **out,

@@ -33,6 +33,11 @@ bool rollup_stored_has_series(const struct rollup_stored *r);
 /* Opens a view that storage computes, to read at most ROLLUP_PIECES_MAX distinct words. */
 struct rollup_stored *rollup_stored_open_words(const struct tsdb_view *v, const struct table *view,
                                                const size_t *words, size_t count);
+/* Like rollup_stored_begin(), but a level of history then includes its late rows (late_reader.h). */
+void rollup_stored_begin_series(struct rollup_stored *r, const struct series *s, int64_t first,
+                                int64_t last);
+/* Whether the late rows of some bucket that was read are in doubt. */
+bool rollup_stored_has_doubts(const struct rollup_stored *r);
 /* Reads the next buckets, with a column for each word. They are valid until the next call. *out is
  * NULL at the end. Fails like rollup_stored_next(). */
 MUST_CHECK enum err_code rollup_stored_next_words(struct rollup_stored *r, const struct rows **out,

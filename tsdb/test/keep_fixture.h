@@ -53,4 +53,15 @@ UNUSED_OK static struct fixture open_keeping(void)
     return f;
 }
 
+/* The rows before 6000 have expired, and the table takes such rows again. */
+UNUSED_OK static struct fixture open_extended(uint32_t cluster_version)
+{
+    struct fixture f = open_keeping();
+    EXPECT_OK(raise_cluster_version(&f, cluster_version));
+    (void)refresh(&f);
+    expire(&f, 11000);
+    EXPECT_OK(retain(&f, 11000));
+    return f;
+}
+
 #endif

@@ -171,3 +171,13 @@ void member_rollups_tick(struct member *m)
         begin_slice(m);
     }
 }
+
+void member_rollups_prepare_purge(struct member *m, struct bytes request)
+{
+    struct buf body = {0};
+    tsdb_rollup_prepare_purge(m->db, request, &body);
+    if (body.size > 0 && may_refresh(m)) {
+        member_propose_own(m, COMMAND_ROLLUP, buf_bytes(&body));
+    }
+    buf_deinit(&body);
+}

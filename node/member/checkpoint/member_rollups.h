@@ -34,5 +34,7 @@ struct member_rollups {
 };
 
 void member_rollups_tick(struct member *m);
+/* Call it for a DELETE that is refused for now. If it waits for late rows, a retry finds them absorbed. */
+void member_rollups_prepare_purge(struct member *m, struct bytes request);
 
 #endif

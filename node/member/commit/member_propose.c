@@ -338,6 +338,9 @@ static bool is_refused(struct member *m, const struct command *command, struct p
                        struct tsdb_load *load, struct err *e)
 {
     enum err_code code = tsdb_validate_parsed(m->db, command, precheck, load, e);
+    if (code == ERR_FULL && command->kind == COMMAND_DELETE) {
+        member_rollups_prepare_purge(m, command->body);
+    }
     bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
     return code != ERR_OK && (is_certain || code == ERR_FULL || code == ERR_UNAVAILABLE);
 }

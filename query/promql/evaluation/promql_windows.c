@@ -89,6 +89,10 @@ static void warn_of_resolution(const struct slider *s, const char *name)
     bool is_estimated = false;
     for (uint32_t i = 0; i < s->history.sources.count; i++) {
         const struct promql_source *source = s->history.sources.items[i];
+        if (promql_buckets_have_doubts(source->reader)) {
+            warn_of_omission(s, "the result may be incomplete, because the history cannot tell "
+                                "whether late samples repeat samples that it counts already");
+        }
         if (source->is_used) {
             const char *own = promql_describe_view(a, source->view);
             text = text != NULL ? sql_printf(a, "%s; later %s", text, own) : own;

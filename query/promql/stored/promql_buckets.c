@@ -46,7 +46,8 @@ struct promql_bucket_reader {
     struct rollup_stored *stored; /* may be NULL */
     size_t columns[ITEMS];        /* of each item's first word in 'rows'; 0: it is not stored */
     /* The series that is being read: */
-    uint64_t series_id;
+    const struct series *series;
+    bool has_doubts;
     size_t piece_next;
     bool is_in_piece;
     const struct rows *rows; /* may be NULL */
@@ -198,6 +199,7 @@ static bool read_batch(struct promql_bucket_reader *r)
     struct err e;
     bool was_paused = sql_guard_pause();
     finish_call(r, was_paused, rollup_stored_next_words(r->stored, &r->rows, &e), &e);
+    r->has_doubts |= rollup_stored_has_doubts(r->stored);
     r->row = 0;
     sql_charge(r->rows != NULL ? r->rows->count * SQL_WORK_STEP : SQL_WORK_STEP);
     return r->rows != NULL;
@@ -211,7 +213,8 @@ static bool read_substitutes(struct promql_bucket_reader *r)
     r->reads_substitutes = true;
     rollup_stored_close(r->stored);
     r->stored = open_words(r, r->plan.levels[r->level].view);
-    rollup_stored_begin(r->stored, r->series_id, start, r->pieces.items[r->piece_next - 1].last);
+    rollup_stored_begin_series(r->stored, r->series, start,
+                               r->pieces.items[r->piece_next - 1].last);
     sql_guard_resume(was_paused);
     return read_batch(r);
 }
@@ -436,7 +439,7 @@ static void begin_piece(struct promql_bucket_reader *r, struct rollup_piece p)
         r->stored = r->view->offer.state_count > 0 ? rollup_stored_open(r->snapshot, view)
                                                    : open_words(r, view);
     }
-    rollup_stored_begin(r->stored, r->series_id, p.first, p.last);
+    rollup_stored_begin_series(r->stored, r->series, p.first, p.last);
     sql_guard_resume(was_paused);
     r->rows = NULL;
 }
@@ -446,9 +449,14 @@ bool promql_buckets_cover(struct promql_bucket_reader *r, const struct series *s
     if (r->plan.level_count == 0) {
         return false;
     }
-    r->series_id = series->id;
+    r->series = series;
     begin_piece(r, (struct rollup_piece){0});
     return rollup_stored_has_series(r->stored);
+}
+
+bool promql_buckets_have_doubts(const struct promql_bucket_reader *r)
+{
+    return r->has_doubts;
 }
 
 void promql_buckets_begin(struct promql_bucket_reader *r, const struct series *series,
@@ -462,7 +470,7 @@ void promql_buckets_begin(struct promql_bucket_reader *r, const struct series *s
     }
     rollup_pieces_divide(&r->pieces, series->id, from, end > INT64_MIN ? end - 1 : end);
     sql_guard_resume(was_paused);
-    r->series_id = series->id;
+    r->series = series;
     r->piece_next = 0;
     r->is_in_piece = false;
 }

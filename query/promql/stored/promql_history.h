@@ -95,6 +95,8 @@ struct promql_bucket_reader *promql_buckets_open(struct sql_arena *a, const stru
 void promql_buckets_close(struct promql_bucket_reader *r);
 /* Whether the view has ever stored a bucket of the series. */
 bool promql_buckets_cover(struct promql_bucket_reader *r, const struct series *series);
+/* Whether a bucket that was read may count its late samples twice, or not at all. */
+bool promql_buckets_have_doubts(const struct promql_bucket_reader *r);
 void promql_buckets_begin(struct promql_bucket_reader *r, const struct series *series,
                           struct promql_period starts);
 /* Reads the next bucket by time, or returns false. Its histograms live in 'scratch'. */

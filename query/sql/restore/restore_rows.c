@@ -266,6 +266,7 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     uint64_t done = 0;
     struct err e;
     sql_transaction_warn_of_losses(r->x->transaction);
+    sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB);
     row_batches_init(b, s->view, old, last);
     copy_pace_to_live(&r->pace, r->x, r->database, old);
     b->series_max = copy_pace_series_max(&r->pace, b->series_max);
@@ -284,5 +285,6 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     buf_deinit(&k.matcher.scratch);
     buf_deinit(&k.tags);
     sql_account(c, BATCH_MEMORY_SIZE, 0);
+    sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB_COPIES);
     return !sql_failed(c);
 }

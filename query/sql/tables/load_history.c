@@ -218,6 +218,7 @@ void alter_history_load(struct sql_execution *x, const struct table *t, struct s
         sql_hint(c, "Create a view with only its plain aggregates, fill that with REFRESH "
                     "MATERIALIZED VIEW ... LOAD FROZEN FROM, and load the history from there.");
     }
+    sql_absorb_late_rows(x, t->id, INT64_MAX, ROLLUP_ABSORB);
     struct load l = {.x = x};
     struct err e;
     if (sql_failed(c) ||

@@ -37,6 +37,9 @@ const struct bytes *sql_tag_default(struct sql_arena *a, struct tsdb_view *v, co
 /* Waits until the leader has stored the buckets of a committed view that are dirty now, or at least
  * those with times up to 'last'. Returns whether these can be frozen. */
 bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last);
+/* Has the late rows of a table up to 'last' stored in its history, and waits for that. 'action' is ROLLUP_ABSORB or ROLLUP_ABSORB_COPIES. */
+void sql_absorb_late_rows(struct sql_execution *x, uint64_t table_id, int64_t last,
+                          enum rollup_action action);
 /* Waits until the view stores nothing of the rows that are deleted by now. A series whose buckets
  * cannot be computed loses the stored form of its dirty buckets. */
 void sql_remove_stale_buckets(struct sql_execution *x, const struct table *view);

@@ -8,6 +8,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/states/view_engine.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/query/series_span.h"
 #include "tsdb/rollup/rollup_refresh.h"
 #include "tsdb/rollup/rollup_state.h"
@@ -30,12 +31,12 @@ struct bucket_wait {
 
 /* Proposes a ROLLUP command for the view. 'body' may already hold series keys. */
 static bool propose_change(struct sql_execution *x, const struct table *view,
-                           enum rollup_action action, struct buf *body)
+                           struct rollup_change change, struct buf *body)
 {
     const struct sql_backend *b = x->backend;
     struct tsdb_result result;
     struct err e;
-    sql_put_bucket_change(body, view, (struct rollup_change){.action = action});
+    sql_put_bucket_change(body, view, change);
     return b->propose(b->self, COMMAND_ROLLUP, buf_bytes(body), &result, &e) == ERR_OK ||
            sql_fail_with(x->context, &e);
 }
@@ -116,7 +117,7 @@ static bool discard_stuck(struct bucket_wait *w, const struct tsdb_view *v,
     if (rollup_refresh_find_stuck(v, engine, &walk, &body, &e) != ERR_OK) {
         sql_fail_with(x->context, &e);
     } else if (body.size > 0) {
-        (void)propose_change(x, view, ROLLUP_DISCARD, &body);
+        (void)propose_change(x, view, (struct rollup_change){.action = ROLLUP_DISCARD}, &body);
     }
     w->series_id = walk.series_id;
     w->walk_ms = b->monotonic_ms(b->self) + WALK_MS;
@@ -170,7 +171,7 @@ static bool announce_wait(struct sql_execution *x, const struct table *view)
     struct buf body = {0};
     bool ok =
         (sql_rights_on(x->context->settings, view->database, view->name) & ACCESS_DEFINE) == 0 ||
-        propose_change(x, view, ROLLUP_AWAIT, &body);
+        propose_change(x, view, (struct rollup_change){.action = ROLLUP_AWAIT}, &body);
     buf_deinit(&body);
     return ok;
 }
@@ -200,8 +201,39 @@ static bool await(struct bucket_wait w, const struct table *view)
     return false;
 }
 
+void sql_absorb_late_rows(struct sql_execution *x, uint64_t table_id, int64_t last,
+                          enum rollup_action action)
+{
+    const struct sql_backend *b = x->backend;
+    struct tsdb_view *v = NULL;
+    struct err e;
+    if (sql_failed(x->context) ||
+        (b->pin(b->self, false, &v, &e) != ERR_OK && !sql_fail_with(x->context, &e))) {
+        return;
+    }
+    int64_t first = rollups_first_late(v->version->rollups, table_id);
+    struct catalog *catalog = catalog_ref(v->version->catalog);
+    b->unpin(b->self, v);
+    const struct table *t = catalog_table_of_id(catalog, table_id);
+    struct buf body = {0};
+    if (first < INT64_MAX && first <= last &&
+        propose_change(x, t, (struct rollup_change){.action = action, .last = last}, &body)) {
+        const struct table *levels[ROLLUP_LEVELS_MAX];
+        size_t count = history_levels_of(catalog, t, levels);
+        for (size_t i = 0; i < count; i++) {
+            (void)await((struct bucket_wait){.x = x, .view_id = levels[i]->id, .last = last},
+                        levels[i]);
+        }
+    }
+    buf_deinit(&body);
+    catalog_unref(catalog);
+}
+
 bool sql_await_buckets(struct sql_execution *x, const struct table *view, int64_t last)
 {
+    if (table_is_history(view) && last < INT64_MAX) {
+        sql_absorb_late_rows(x, view->declared.rollup.source_id, last, ROLLUP_ABSORB);
+    }
     return await((struct bucket_wait){.x = x, .view_id = view->id, .last = last}, view);
 }
 

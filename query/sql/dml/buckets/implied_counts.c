@@ -7,8 +7,8 @@
 #include "sql/planner/stored_counts.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/rollup/bucket_convert.h"
-#include "tsdb/rollup/rollup_coverage.h"
 #include "tsdb/rollup/rollup_export.h"
+#include "tsdb/rollup/rollup_state.h"
 
 struct count_search {
     struct sql_arena *arena;

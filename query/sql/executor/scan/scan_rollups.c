@@ -89,6 +89,14 @@ void sql_count_buckets(struct sql_reader *r)
                    r->op->plan->scan.table->name);
         sql_remark_add(r->op->run->context, SQL_REMARK_INCOMPLETE, &text);
     }
+    if (use.has_doubts && !r->counted.has_doubts) {
+        struct buf text = {0};
+        buf_printf(&text,
+                   "the result may be incomplete, because the history of \"%.63s\" cannot tell "
+                   "whether late rows repeat rows that it counts already",
+                   r->op->plan->scan.table->name);
+        sql_remark_add(r->op->run->context, SQL_REMARK_INCOMPLETE, &text);
+    }
     if (use.view != NULL) {
         counts->view = use.view;
         counts->stored_buckets += use.stored_count - r->counted.stored_count;

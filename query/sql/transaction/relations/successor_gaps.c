@@ -6,6 +6,7 @@
 #include "sql/transaction/relations/view_successors.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/rollup/bucket_convert.h"
+#include "tsdb/rollup/rollup_copy.h"
 #include "tsdb/rollup/rollup_state.h"
 
 static bool has_key_tags_of(const struct table *t, const struct table *other)
@@ -78,11 +79,15 @@ static void put_losses(const struct view_successors *s, struct bucket_writer *w,
 }
 
 void view_successors_put_gaps(const struct view_successors *s, const struct table *view,
-                              struct bucket_writer *w, const struct bucket_converter *converter)
+                              struct rollup_copy *copy, struct bucket_writer *w,
+                              const struct bucket_converter *converter)
 {
     const struct rollup_state *old = rollups_find(s->x->view->version->rollups, view->id);
     for (size_t i = 0; old != NULL && i < old->coverage.count; i++) {
         carry(s, w, old->coverage.gaps[i]);
+    }
+    for (struct rollup_gap gap; rollup_copy_take_gap(copy, &gap);) {
+        carry(s, w, gap);
     }
     if (old != NULL && converter != NULL && old->frozen > INT64_MIN) {
         put_losses(s, w, converter, old->frozen);

@@ -256,7 +256,7 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
         }
         bucket_writer_put_record(&w, record);
     }
-    view_successors_put_gaps(s, view, &w, converter);
+    view_successors_put_gaps(s, view, copy, &w, converter);
     bucket_writer_end(&w);
     rollup_copy_close(copy);
     sql_view_engine_close(engine);

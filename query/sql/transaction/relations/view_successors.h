@@ -58,8 +58,11 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
 
 /* --- successor_gaps.c --- */
 
+struct rollup_copy;
+
 /* Writes the gaps of the successor of 'view', after its buckets. 'converter' may be NULL. */
 void view_successors_put_gaps(const struct view_successors *s, const struct table *view,
-                              struct bucket_writer *w, const struct bucket_converter *converter);
+                              struct rollup_copy *copy, struct bucket_writer *w,
+                              const struct bucket_converter *converter);
 
 #endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "sql/session/session_state.h"
+#include "sql/test/views_fixture.h"
+
+#define TOTALS "SELECT k, count(*), sum(v) FROM r WHERE ts > '-infinity' GROUP BY k ORDER BY k"
+#define KEEP_SHORT "ALTER TABLE r KEEP ROWS FOR 30d, 1d FOR 90d, 7d FOREVER"
+
+static void lead_in_pause(void *self, uint64_t ms)
+{
+    session_node_pause(self, ms);
+    lead(node_of(self));
+}
+
+static void expire_rows(struct session_fixture *f)
+{
+    PREPARE(&f->client, KEEP_SHORT);
+    PREPARE(&f->client, "ALTER TABLE r SET (retention_start = '2000-01-01')");
+    lead_and_expire(&f->node);
+    lead_and_expire(&f->node);
+}
+
+/* Both levels have frozen buckets, and the table takes rows of their times. */
+static struct session_client *open_for_backfill(struct session_fixture *f, const char *table)
+{
+    struct session_client *c = views_fixture_open(f, CLUSTER_VERSION_6, table, KEEP_SHORT);
+    c->session->backend.pause = lead_in_pause;
+    PREPARE(c, "SET client_min_messages = warning");
+    expire_rows(f);
+    PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 1y, 1d FOR 1y, 7d FOREVER");
+    return c;
+}
+
+TEST(late_history, a_backfill_counts_at_once_and_outlives_its_rows)
+{
+    static const char *const changes[] = {
+        "SELECT 1", "SELECT drop_chunks('r', timestamptz '2023-12-10Z')",
+        "DELETE FROM r WHERE ts < '2023-11-10 7:00Z'", "ALTER TABLE r ALTER v TYPE numeric"};
+    for (size_t i = 0; i < 2 * SQL_COUNT(changes); i++) {
+        struct session_fixture f;
+        struct session_client *c = open_for_backfill(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE);
+        EXPECT_RUN(c,
+                   "INSERT INTO r SELECT timestamptz '2023-07-01Z' + i * interval '6h', 2, 'b' "
+                   "FROM generate_series(1, 700) i; " TOTALS,
+                   "INSERT 0 700\na|736|736\nb|700|1400");
+        EXPECT_RUN(c, TOTALS, "a|736|736\nb|700|1400");
+        PREPARE(c, changes[i / 2]);
+        EXPECT_RUN(c, TOTALS, "a|736|736\nb|700|1400");
+        expire_rows(&f);
+        EXPECT_RUN(c, TOTALS, "a|736|736\nb|700|1400");
+        EXPECT_RUN(c, "SET read_history = off; SELECT min(ts) > '2023-12-01' FROM r", "SET\nt");
+        session_fixture_close(&f);
+    }
+}
+
+TEST(late_history, a_row_that_may_be_a_repeat_counts_with_a_warning)
+{
+    struct session_fixture f;
+    struct session_client *c = open_for_backfill(&f, REPLACING_TABLE);
+    PREPARE(c, "INSERT INTO r VALUES ('2023-11-01 1:00Z', 1000, 'a')");
+    EXPECT_CONTAINS(c->message, "may count twice");
+    for (int round = 0; round < 2; round++) {
+        EXPECT_CONTAINS(session_run(c, TOTALS), "a|737|1736");
+        EXPECT_CONTAINS(c->message, "the result may be incomplete");
+        PREPARE(c, "ALTER TABLE r ALTER v TYPE float8");
+        expire_rows(&f);
+    }
+    session_fixture_close(&f);
+}
+
+TEST(late_history, an_upsert_reaches_a_late_row_and_leaves_a_gap_for_a_counted_one)
+{
+    struct session_fixture f;
+    struct session_client *c =
+        open_for_backfill(&f, HYPERTABLE "; CREATE UNIQUE INDEX ON r (k, ts)");
+    PREPARE(c, "DELETE FROM r WHERE ts < '2023-12-10 7:00Z'");
+    for (int round = 0; round < 2; round++) {
+        PREPARE(c, "INSERT INTO r VALUES ('2023-12-10 12:00Z', 1, 'b') ON CONFLICT (k, ts) DO "
+                   "UPDATE SET v = 5");
+    }
+    EXPECT_RUN(c, TOTALS, "a|736|736\nb|1|5");
+    PREPARE(c, "INSERT INTO r VALUES ('2023-12-10 12:00Z', 1, 'a') ON CONFLICT (k, ts) DO UPDATE "
+               "SET v = 5");
+    PREPARE(c, TOTALS);
+    EXPECT_CONTAINS(c->message, "has old values of \"v\"");
+    session_fixture_close(&f);
+}
