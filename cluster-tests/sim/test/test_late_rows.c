@@ -128,6 +128,7 @@ static void play(const struct world_options *options)
     stop_clients(w);
     create_table(w);
     uint64_t time_ms = ((uint64_t)world_wall_us(w) / WORLD_MS) - (3 * (uint64_t)BUCKET_MS);
+    time_ms -= time_ms % BUCKET_MS; /* the first cutoff within the bucket passes the row */
     write_row(w, "1", time_ms);
     purge(w, time_ms + 1);
     write_row(w, "2", time_ms);
