@@ -52,6 +52,8 @@ struct table *catalog_table(const struct catalog *c, size_t i); /* sorted by dat
  * NULL. */
 struct table *catalog_table_of_id(const struct catalog *c, uint64_t id);
 struct table *catalog_relation(const struct catalog *c, uint64_t relation_id);
+/* Finds the relation of a database by its table_lineage(), which may visit all of them. The result is borrowed, or NULL. */
+struct table *catalog_find_lineage(const struct catalog *c, const char *database, uint64_t lineage);
 /* Finds a table by name. *out is borrowed from the catalog. ERR_NOT_FOUND: the message names the
  * missing database or table. */
 MUST_CHECK enum err_code catalog_find(const struct catalog *c, struct bytes database,

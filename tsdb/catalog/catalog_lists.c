@@ -123,6 +123,22 @@ struct table *catalog_relation(const struct catalog *c, uint64_t relation_id)
     return original != NULL && is_before(original, &name) ? original : copy;
 }
 
+struct table *catalog_find_lineage(const struct catalog *c, const char *database, uint64_t lineage)
+{
+    struct table *t = catalog_relation(c, lineage);
+    if (t != NULL) {
+        return strcmp(t->database, database) == 0 ? t : NULL;
+    }
+    struct table_range range = catalog_tables_of(c, bytes_str(database));
+    for (size_t i = range.first; i < range.end; i++) {
+        t = catalog_table(c, i);
+        if (table_lineage(t) == lineage && !t->declared.is_filling) {
+            return t;
+        }
+    }
+    return NULL;
+}
+
 static bool is_up_to_database(const struct table *t, const void *database)
 {
     return bytes_compare(bytes_str(t->database), *(const struct bytes *)database) <= 0;

@@ -12,8 +12,8 @@
 enum { FLAG_UNVALIDATED = 1, FLAG_MATCHES_FULL = 2, FLAG_DEFERRABLE = 4, FLAG_DEFERRED = 8 };
 enum { FLAG_PARTIAL = 16 };
 enum { RELATION_FILLING = 1, RELATION_ROLLUP = 2, RELATION_OFFSET = 4 };
-enum { RELATION_HISTORY = 8, RELATION_TIME_UNIT = 64 };
-enum { FIELD_OPAQUE = 1, FIELD_WAS_TIMESTAMP = 2, FIELD_LACKS_HISTORY = 4 };
+enum { RELATION_HISTORY = 8, RELATION_LINEAGE = 16, RELATION_TIME_UNIT = 64 };
+enum { FIELD_OPAQUE = 1, FIELD_WAS_TIMESTAMP = 2, FIELD_LACKS_HISTORY = 4, FIELD_LINEAGE = 8 };
 
 struct kept_text {
     struct kept_text *next;
@@ -112,12 +112,18 @@ static void encode_field(const struct declared_field *f, struct buf *out)
     buf_put_varint(out, f->type_oid);
     buf_put_u32(out, (uint32_t)f->modifier);
     buf_put_u8(out, (uint8_t)((f->is_opaque ? FIELD_OPAQUE : 0) |
+                              (field_lineage_is_set(&f->lineage) ? FIELD_LINEAGE : 0) |
                               (f->lacks_history ? FIELD_LACKS_HISTORY : 0) |
                               (f->was_timestamp ? FIELD_WAS_TIMESTAMP : 0)));
     buf_put_u8(out, (uint8_t)f->identity);
     buf_put_varint(out, f->sequence_id);
     put_text(out, f->default_text);
     put_text(out, f->comment);
+    if (field_lineage_is_set(&f->lineage)) {
+        buf_put_varint(out, f->lineage.origin);
+        buf_put_varint(out, f->lineage.conversion);
+        buf_put_varint(out, f->lineage.revival);
+    }
 }
 
 static void encode_constraint(const struct constraint *k, struct buf *out)
@@ -160,6 +166,7 @@ void declarations_encode(const struct table *t, struct buf *out)
     buf_put_u8(out, (uint8_t)d->kind);
     buf_put_u8(out, (uint8_t)((d->is_filling ? RELATION_FILLING : 0) |
                               (table_is_rollup(t) ? RELATION_ROLLUP : 0) |
+                              (d->lineage_id != 0 ? RELATION_LINEAGE : 0) |
                               (has_policy ? RELATION_HISTORY : 0) |
                               (d->time_unit_ns != 0 ? RELATION_TIME_UNIT : 0) |
                               (d->rollup.start_offset.is_set ? RELATION_OFFSET : 0)));
@@ -180,6 +187,9 @@ void declarations_encode(const struct table *t, struct buf *out)
     }
     if (has_policy) {
         history_policy_encode(&d->history, out);
+    }
+    if (d->lineage_id != 0) {
+        buf_put_varint(out, d->lineage_id);
     }
     for (size_t i = 0; i < table_field_count(t); i++) {
         encode_field(field_at(t, i), out);
@@ -237,7 +247,8 @@ static void decode_field(struct cursor *in, struct declarations *d, struct decla
 {
     f->type_oid = get_varint(in, UINT32_MAX);
     f->modifier = (int32_t)cursor_u32(in);
-    uint32_t flags = get_byte(in, FIELD_OPAQUE | FIELD_WAS_TIMESTAMP | FIELD_LACKS_HISTORY);
+    uint32_t flags =
+        get_byte(in, FIELD_OPAQUE | FIELD_WAS_TIMESTAMP | FIELD_LACKS_HISTORY | FIELD_LINEAGE);
     f->lacks_history = (flags & FIELD_LACKS_HISTORY) != 0;
     f->is_opaque = (flags & FIELD_OPAQUE) != 0;
     f->was_timestamp = (flags & FIELD_WAS_TIMESTAMP) != 0;
@@ -245,6 +256,12 @@ static void decode_field(struct cursor *in, struct declarations *d, struct decla
     f->sequence_id = cursor_varint(in);
     f->default_text = get_text(in, d);
     f->comment = get_text(in, d);
+    if ((flags & FIELD_LINEAGE) != 0) {
+        f->lineage.origin = cursor_varint(in);
+        f->lineage.conversion = cursor_varint(in);
+        f->lineage.revival = cursor_varint(in);
+        in->bad = in->bad || !field_lineage_is_set(&f->lineage);
+    }
 }
 
 static void decode_constraint(struct cursor *in, struct declarations *d, struct constraint *k)
@@ -288,7 +305,7 @@ void declarations_decode(struct cursor *in, struct table *t)
     struct declarations *d = &t->declared;
     d->kind = (enum table_kind)get_byte(in, TABLE_SEQUENCE);
     uint32_t known = RELATION_FILLING | RELATION_ROLLUP | RELATION_OFFSET | RELATION_TIME_UNIT |
-                     RELATION_HISTORY;
+                     RELATION_HISTORY | RELATION_LINEAGE;
     uint32_t flags = cursor_u8(in);
     in->bad = in->bad || (flags & ~known) != 0;
     in->bad = in->bad || (flags & (RELATION_ROLLUP | RELATION_OFFSET)) == RELATION_OFFSET;
@@ -312,6 +329,10 @@ void declarations_decode(struct cursor *in, struct table *t)
     }
     if ((flags & RELATION_HISTORY) != 0) {
         history_policy_decode(in, &d->history);
+    }
+    if ((flags & RELATION_LINEAGE) != 0) {
+        d->lineage_id = cursor_varint(in);
+        in->bad = in->bad || d->lineage_id == 0;
     }
     for (size_t i = 0; i < table_field_count(t); i++) {
         decode_field(in, d, field_at(t, i));

@@ -10,13 +10,13 @@
  *
  *   encoded:     kind u8 | flags u8 | relation id | closed index | closed lease
  *                | next constraint id | comment | query | sequence (if it is one)
- *                | rollup (rollup_definition.h) | time unit | history (history_policy.h),
- *                  each if the flags say so
+ *                | rollup (rollup_definition.h) | time unit | history (history_policy.h)
+ *                | lineage id, each if the flags say so
  *                | field ... (columns, then tags) | count | constraint ... | count | dependency ...
  *   flags:       1 is filling, 2 is a materialized view, 4 that view has a start offset,
- *                8 has a history policy, 64 has a time unit
+ *                8 has a history policy, 16 has a lineage id, 64 has a time unit
  *   field:       type OID | modifier u32 | flags u8 | identity u8 | sequence id | default
- *                | comment
+ *                | comment | [origin | conversion | revival], with flag 8
  *   constraint:  id | kind u8 | flags u8 | name | count | field name ... | [condition] | text
  *                | comment | parent id | parent key | on delete u8 | on update u8
  *   condition:   count | field name ...; of a partial unique index (flag 16, cluster version 4)
@@ -52,6 +52,19 @@ enum { DECLARED_DATE = 1082, DECLARED_NUMERIC = 1700 };
 
 enum identity { IDENTITY_NONE, IDENTITY_BY_DEFAULT, IDENTITY_ALWAYS };
 
+/* Tells RESTORE whether a field is a later version of another one. The numbers mean something only
+ * within one cluster, and are all 0 below cluster version 6. */
+struct field_lineage {
+    uint64_t origin;     /* see table_field_origin() */
+    uint64_t conversion; /* the id of the table before the last conversion with USING; 0: none */
+    uint64_t revival;    /* differs each time that RESTORE adds the field without its values */
+};
+
+static inline bool field_lineage_is_set(const struct field_lineage *l)
+{
+    return (l->origin | l->conversion | l->revival) != 0;
+}
+
 /* The SQL declaration of a column or tag. All zero means that it has only its storage type. */
 struct declared_field {
     uint32_t type_oid; /* PostgreSQL type OID; 0: derived from the storage type */
@@ -64,6 +77,7 @@ struct declared_field {
     uint64_t sequence_id;     /* the sequence used by the default or identity; 0: none */
     const char *default_text; /* NULL: none. An identity column has none */
     const char *comment;
+    struct field_lineage lineage;
 };
 
 /* Whether a column or tag gets a value when a row leaves it out. */
@@ -171,7 +185,8 @@ struct kept_text;
 /* The SQL metadata of a relation. All zero describes a replacing table without declarations. */
 struct declarations {
     enum table_kind kind;
-    uint64_t origin_id; /* see table_relation_id() */
+    uint64_t origin_id;  /* see table_relation_id() */
+    uint64_t lineage_id; /* see table_lineage() */
     /* A table is closed to other writers while a session validates or copies its rows. These fields
      * hold the log index that closed it and the session's lease. The table reopens when the session
      * commits or the lease ends. */

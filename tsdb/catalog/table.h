@@ -165,6 +165,13 @@ static inline uint64_t table_relation_id(const struct table *t)
     return t->declared.origin_id != 0 ? t->declared.origin_id : t->id;
 }
 
+/* Returns the relation id. If RESTORE has created the relation in the place of a dropped one,
+ * returns the lineage of that one. */
+static inline uint64_t table_lineage(const struct table *t)
+{
+    return t->declared.lineage_id != 0 ? t->declared.lineage_id : table_relation_id(t);
+}
+
 /* Builds a table from an encoded tidemark.v1.TableDefinition. The caller owns it, and its id is
  * still 0. ERR_INVALID, ERR_RANGE: the message names the faulty column or tag. */
 MUST_CHECK enum err_code table_parse(struct bytes definition, uint32_t cluster_version,

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_field.h"
 #include "tsdb/catalog/time_unit.h"
 
 /* Takes over the reference to 'added'. */
@@ -66,10 +67,22 @@ static bool has_partial_index(const struct table *t)
     return has;
 }
 
+static bool has_lineage(const struct table *t)
+{
+    bool has = t->declared.lineage_id != 0;
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(t); i.in_storage++) {
+        has |= field_lineage_is_set(&table_field(t, i).declared->lineage);
+    }
+    return has;
+}
+
 /* Features of cluster version 4 are refused at lower versions, because release 0.3.0 would reject
  * the definition as malformed. */
 static bool fits_cluster_version(const struct catalog *c, const struct table *t)
 {
+    if (has_lineage(t)) {
+        return catalog_cluster_version(c) >= CLUSTER_VERSION_6;
+    }
     if (table_has_history(t) || table_is_history(t) || t->declared.history.is_own) {
         return catalog_cluster_version(c) >= CLUSTER_VERSION_5;
     }

@@ -75,6 +75,21 @@ bool table_find_field(const struct table *t, struct bytes name, struct stored_in
 /* Returns one field of the key. Part 0 is the time, and the primary tags follow. */
 struct stored_index table_key_field(const struct table *t, size_t part);
 
+/* The id of a field among the columns, or among the tags. */
+static inline uint32_t table_field_id(const struct table *t, struct table_field f)
+{
+    return f.is_tag ? t->tags[f.place].id : t->columns[f.place].id;
+}
+
+/* Identifies a field within its cluster, by the table id and field id that it had first. Whoever
+ * moves a field to a table with another id stores this number in its lineage. */
+static inline uint64_t table_field_origin(const struct table *t, struct table_field f)
+{
+    return f.declared->lineage.origin != 0
+               ? f.declared->lineage.origin
+               : t->id << 32 | (uint64_t)table_field_id(t, f) << 1 | (f.is_tag ? 1U : 0U);
+}
+
 /* Returns false if no field has an explicit position, so that the declared order equals the storage
  * order. */
 bool table_has_positions(const struct table *t);

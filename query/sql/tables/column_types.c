@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ALTER COLUMN TYPE: checks the conversion, and rechecks the constraints and indexes on the changed
  * column. */
+#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/row_changes.h"
 #include "sql/functions/sql_cast.h"
@@ -188,6 +189,9 @@ void draft_retype(struct table_draft *d, struct stored_index index, const struct
         draft_add_source(d, field.name,
                          a->transform.node != NULL ? a->transform.node
                                                    : sql_make_name(d->x->arena, wanted.name));
+    }
+    if (!is_plain_transform(a) && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+        table_edit_declared(t, index)->lineage.conversion = t->id;
     }
     sql_names_add(d->x->arena, &d->retyped, field.name);
     set_stored_type(t, index, &to);

@@ -123,6 +123,19 @@ static struct sql_node *source_of(const struct table_draft *d, const char *field
     return sql_make_name(d->x->arena, sql_string(d->x->arena, bytes_str(field)));
 }
 
+static void record_origins(struct table_draft *d, struct sql_list converted)
+{
+    for (struct stored_index i = {0}, k; i.in_storage < table_field_count(d->table);
+         i.in_storage++) {
+        const char *name = table_field(d->table, i).name;
+        bool is_added = sql_names_have(converted, name) && !sql_names_have(d->retyped, name);
+        if (!is_added && table_find_field(d->before, bytes_str(name), &k)) {
+            table_edit_declared(d->table, i)->lineage.origin =
+                table_field_origin(d->before, table_field(d->before, k));
+        }
+    }
+}
+
 static const struct table *rewrite(struct table_draft *d)
 {
     struct sql_arena *a = d->x->arena;
@@ -142,6 +155,9 @@ static const struct table *rewrite(struct table_draft *d)
     struct sql_list converted = {0};
     for (uint32_t i = 0; i < d->sources.count; i++) {
         sql_names_add(a, &converted, ((const struct field_source *)d->sources.items[i])->field);
+    }
+    if (catalog_cluster_version(d->x->context->catalog) >= CLUSTER_VERSION_6) {
+        record_origins(d, converted);
     }
     return sql_relation_fill(d->x, d->before, table_ref(d->table), select, converted);
 }
