@@ -364,6 +364,7 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
                            const struct keep_clause *k)
 {
     bool has_changed = false;
+    bool is_alone = sql_transaction_is_fresh(x->transaction) && sql_execution_is_alone(x);
     if (!check_database_levels(x->context, name, k)) {
         return;
     }
@@ -372,7 +373,10 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
                         (t = catalog_next(before, TABLES_LISTED, name, &at)) != NULL;) {
         has_changed |= set_table_retention(x, t, k);
     }
-    if (!set_default_retention(x, name, k->rows_ms)) {
+    /* The tables commit first, so that the checkpoint which they keep has the old default. */
+    if (sql_failed(x->context) ||
+        (is_alone && !sql_transaction_finish(x->transaction, x->context)) ||
+        !set_default_retention(x, name, k->rows_ms)) {
         return;
     }
     if (has_changed) {
