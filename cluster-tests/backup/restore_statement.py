@@ -59,11 +59,16 @@ class Case(unittest.TestCase):
         self.connect(self.cluster.followers()[0] if self.count > 1 else 0)
 
     def connect(self, node, database=None):
-        self.node, self.notices = node, []
+        self.node, self.notices, self.warnings = node, [], []
         self.connection = psycopg.connect(self.cluster.dsn(node, database or self.database),
                                           autocommit=True, prepare_threshold=None)
         self.addCleanup(self.connection.close)
-        self.connection.add_notice_handler(lambda n: self.notices.append(n.message_primary))
+        self.connection.add_notice_handler(self.note)
+
+    def note(self, notice):
+        self.notices.append(notice.message_primary)
+        if notice.severity == "WARNING":
+            self.warnings.append(notice.message_primary)
 
     def sql(self, *statements):
         for statement in statements:
@@ -74,9 +79,15 @@ class Case(unittest.TestCase):
         """The leader forces only ten checkpoints in a row."""
         self.sql("CHECKPOINT", statement)
 
-    def restore(self, rest="TABLE t"):
-        self.notices.clear()
-        return {row[0]: row[1:] for row in self.sql(f"RESTORE {rest}")}
+    def restore(self, rest="TABLE t", is_predictable=True):
+        outcomes = []
+        for suffix in (" DRY RUN", ""):
+            self.notices, self.warnings = [], []
+            rows = self.sql(f"RESTORE {rest}{suffix}")
+            outcomes.append((rows, self.warnings))
+        if is_predictable:
+            self.assertEqual(*outcomes)
+        return {row[0]: row[1:] for row in rows}
 
     def contents(self, *relations):
         return [sorted(map(repr, self.sql(f"SELECT * FROM {r}"))) for r in relations or ["t"]]
@@ -169,8 +180,6 @@ class OneNode(Case):
         self.fails("42704", "RESTORE TABLE t FROM CHECKPOINT 1")
         self.sql("CREATE TABLE k AS SELECT 1 AS n")
         self.fails("42804", "RESTORE TABLE t AS k")
-        self.mistake("TRUNCATE k")
-        self.fails("55000", "INSERT INTO k VALUES (2); RESTORE TABLE k", "no key")
         self.fails("25001", "BEGIN; RESTORE TABLE t")
 
     def test_dropped_column_duplicates_no_row(self):
@@ -228,7 +237,7 @@ class OneNode(Case):
                  "ALTER TABLE a ADD FOREIGN KEY (id) REFERENCES b")
         self.mistake("TRUNCATE a, b")
         self.fails("23503", "RESTORE TABLE a", "referenced table first")
-        self.restore(f"DATABASE {self.database}")
+        self.restore(f"DATABASE {self.database}", is_predictable=False)  # it lifts a foreign key
         for table in "ab":
             self.fails("23503", f"DELETE FROM {table}")
 
@@ -486,7 +495,7 @@ class Retention(Case):
             self.sql("INSERT INTO t VALUES (now(), 'h0', 1)", "SELECT pg_sleep(0.05)")
             count += 1
         is_warned = bool(self.notices)
-        self.restore()
+        self.restore(is_predictable=False)  # rows go on expiring
         if not is_warned and not any("lacks any rows" in text for text in self.notices):
             self.assertEqual(self.value("SELECT count(*) FROM t"), count)
 

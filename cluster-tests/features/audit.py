@@ -14,6 +14,7 @@ from model import DOUBT, LATER_VIEW, NEVER, STALE, floor, grouped, timestamp
 
 SUMS, ENDS = ("count", "sum"), ("count", "first", "last")  # ENDS: where history has no sums
 NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
+DIFFERING, AS_THEY_WERE = "buckets of .* differ from the old.* AS", "as they were"  # of RESTORE
 
 
 def audit(run, everything=False):
@@ -183,7 +184,9 @@ class TableAudit:
             return holder and grouped(holder.rows, lambda row: (
                 row.job if by_job else None, floor(row.time, summary.width)))
         wanted, stored, old, *sources = map(buckets, [summary, self.table, *earlier])
-        candidates = [("unchanged", old), *(("as in the source", source) for source in sources),
+        # History that RESTORE creates begins with the live rows.
+        before = buckets(self.old) if sources and old is None and noun == "history" else old
+        candidates = [("unchanged", before), *(("as in the source", source) for source in sources),
                       ("only stored rows", stored), ("empty", {})]
         for key in sorted({*wanted, *found}):
             ideal, seen = wanted.get(key, []), found.get(key, totals([], measures))
@@ -199,7 +202,8 @@ class TableAudit:
                 wanted[key] = ideal if state == "unexplained" else rows
                 continue
             # A bucket may catch up with the stored rows, if it loses no other row by that.
-            if rows != stored.get(key) or {row.id for row in ideal} - {row.id for row in rows}:
+            is_wrong = rows != stored.get(key) or {r.id for r in ideal} - {r.id for r in rows}
+            if is_wrong and not self.is_left_by_restore(noun, state, key, before, sources):
                 was_frozen = earlier[0] and key[1] < earlier[0].frozen_until
                 self.judge(noun, key[1] < summary.frozen_until, state, [
                     "old bucket" if key in (old or ()) else "new bucket",
@@ -229,6 +233,19 @@ class TableAudit:
         warns = any(re.search(DOUBT, text) for text in reply.warnings)
         history.doubted |= {(job, start)} if warns else set()
         return warns
+
+    def is_left_by_restore(self, noun, state, key, before, sources):
+        """RESTORE may leave a live bucket beside an old one, and give a new view the old buckets.
+        It must say so."""
+        if not sources:
+            return False
+        names = [self.name] if noun == "history" else self.table.views
+        if before is None:
+            return state == "as in the source" and self.run.told(names, AS_THEY_WERE)
+        by_job = noun == "history" or self.table.kind.has_tags  # else a bucket has all jobs
+        is_in_both = not by_job or (key in before and key in (sources[0] or ()))
+        return state == "unchanged" and (self.run.told(names, "stored but not counted") or (
+            is_in_both and self.run.told(names, DIFFERING)))
 
     def judge(self, noun, is_frozen, state, facts, detail):
         run = self.run

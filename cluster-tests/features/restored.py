@@ -4,7 +4,7 @@
 import collections
 import dataclasses
 
-from model import NEVER, Column, History, Table, new_id
+from model import NEVER, Column, History, Table, floor, grouped, new_id
 
 
 @dataclasses.dataclass
@@ -13,7 +13,7 @@ class Outcome:
     source: Table  # with the columns of 'table'
     added: list = dataclasses.field(default_factory=list)  # the stored rows that come back
     differing: int = 0  # live rows that have the key of an old row, and other values
-    doubtful: int = 0  # added rows of a table without a key that may be old versions of live ones
+    doubtful: int = 0  # rows of a table without a key that may be versions of each other
     new_columns: list = dataclasses.field(default_factory=list)
 
 
@@ -69,8 +69,11 @@ def add_rows(outcome):
     if table.kind.duplicates != "add":
         live = {row.key: row for row in table.rows}
         outcome.added = [row for row in source.rows if row.key not in live]
-        outcome.differing = sum(content(row) != content(live[row.key])
-                                for row in source.rows if row.key in live)
+        lineages = [c.lineage for c in source.columns.values()]
+        outcome.differing = sum(
+            any(row.values.get(c) != live[row.key].values.get(c) for c in lineages)
+            or (table.has_sites and table.sites.get(row.job) != source.sites.get(row.job))
+            for row in source.rows if row.key in live)
     else:
         # A row whose column was dropped and restored lacks a value, and is still the same.
         old = {(row.id, row.key): row for row in source.rows}
@@ -83,8 +86,11 @@ def add_rows(outcome):
                 unmatched[content(row)] -= 1
             else:
                 outcome.added.append(row)
-        keys = {key for key, *_ in +unmatched}
-        outcome.doubtful = sum(row.key in keys for row in outcome.added)
+        part = slice(0 if table.kind.has_tags else 1, 2)  # the series and the time
+        keys = {key[part] for key, *_ in +unmatched}
+        outcome.doubtful = (
+            sum(row.key[part] in keys for row in outcome.added) if table.kind.is_by_time
+            else unmatched.total() * bool(outcome.added))
     table.rows = table.rows + outcome.added
 
 
@@ -101,10 +107,20 @@ def add_to_summary(outcome, live_rows, summary, old_summary):
             for row in summary.rows]
     counted = set(map(identity, rows))
     frozen_until = max(summary.frozen_until, old_summary.frozen_until) if old_summary else NEVER
-    added = [row for row in outcome.added if identity(row) not in counted - stored
-             and (identity(row) in old or row.time >= frozen_until)]  # else it was a late row
+    takes_late_rows = summary is outcome.table.history
+    added = [old.get(identity(row), row) for row in outcome.added
+             if identity(row) not in counted - stored
+             and (identity(row) in old or row.time >= frozen_until or takes_late_rows)]
     summary.rows = rows + added + [row for key, row in old.items()
                                    if key not in counted and key not in old_stored]
+
+
+def clash(table, old, live):
+    """Whether an old summary and the live rows or summary have one bucket with different rows."""
+    then, now = (grouped(holder.rows, lambda row: (table.kind.has_tags and row.job,
+                                                   floor(row.time, old.width)))
+                 for holder in (old, live))
+    return any(then[key] != now[key] for key in then.keys() & now.keys())
 
 
 def merged(source, live, taken_views):
@@ -114,10 +130,15 @@ def merged(source, live, taken_views):
     if matches is None:
         return None
     outcome = Outcome(table, source := translated(source, matches), new_columns=new_columns)
+    undoes_drop = source.history and not live.history and source.lineage == live.lineage
+    table.has_own_keep = source.has_own_keep or (live.has_own_keep and not undoes_drop)
     if source.history:
         excepted = frozenset(matches[c].lineage for c in source.history.excepted if c in matches)
         table.history = table.history or History(live.rows, source.history.width,
                                                  levels=source.history.levels, excepted=excepted)
+        table.history.excepted -= {c.lineage for c in matches.values()} - excepted
+        table.history.excepted |= excepted & {table.columns[name].lineage for name in new_columns}
+        table.history.doubted |= source.history.doubted
         table.history.announced |= {matches[c].lineage if c in matches else c
                                     for c in source.history.announced}
     for name, view in source.views.items():

@@ -8,6 +8,7 @@ import os
 import re
 
 import restored
+from audit import AS_THEY_WERE, DIFFERING
 from changes import Delete, DropChunks, Expire, Truncate, Write, note_announcements
 from definitions import Drop, begin_history
 from run import GAP, QUOTAS, Astray, index_of
@@ -87,7 +88,6 @@ class Restore(Step):
     new: str | None = None  # the name after AS
 
     weight = 6
-    excusable = (("view", "unchanged"),)
 
     @classmethod
     def draw(cls, dice, db):
@@ -114,10 +114,7 @@ class Restore(Step):
         has_checkpoint = self.check_checkpoints(run)
         prediction = run.client.sql(f"{text} DRY RUN")
         reply = run.sql(text, QUOTAS, may_fail=True)
-        if prediction.error.startswith("42601"):
-            run.script.sent.remove(f"{text} DRY RUN")
-            run.report("no dry run", prediction.error)
-        elif "repeated at a quota" not in run.facts and (
+        if "repeated at a quota" not in run.facts and (
                 (prediction.rows, prediction.error) != (reply.rows, reply.error)
                 or [text for text in prediction.warnings if GAP not in text] != reply.warnings):
             run.report("a wrong dry run", f"{prediction} before {reply}")
@@ -173,14 +170,19 @@ class Judge:
                     for old_name, table in self.source.tables.items()]
         live = self.live.tables.get(name)
         same, named = live and self.source.find(live.lineage)[1], self.source.tables.get(name)
-        table = (named or same) if new else (same or named)
+        wants_named = new and named and (
+            self.statement.label or not self.live.find(named.lineage)[0])
+        table = named if wants_named else same or named
+        if named and table is not named and not self.live.find(named.lineage)[0] and not (
+                self.run.told([name], r"that had the name.*\bAS\b")):
+            self.run.report("a dropped table is not reported", name)
+        if named and table is not named and not self.statement.label:
+            self.run.told([self.live.find(named.lineage)[0]], "was kept for the table that had")
         return [(new or name, table)] if table else []
 
     def judge(self):
         run, error, pairs = self.run, self.reply.error, self.pairs()
         names = [name for name, _ in pairs]
-        if re.search(r'_key\d*" already exists', " ".join([error, *self.reply.warnings])):
-            raise Astray("a renamed table has the name of the key, and the model has no such names")
         self.explain_choice()
         if not pairs and error.startswith(NO_RELATION):
             return
@@ -189,10 +191,12 @@ class Judge:
             facts = self.facts_of(name, source, live) | (
                 {"two tables for a name"} if names.count(name) > 1 else set())
             run.facts |= facts if self.statement.table else set()
-            if error and (self.statement.table or run.told([name], "cannot restore")):
+            is_heir = live and live.lineage == source.lineage
+            refusal = f'cannot restore table "{name}": ' + "(?!the name)" * bool(is_heir)
+            if error and (self.statement.table or run.told([name], refusal)):
                 self.judge_refusal(name, source, facts)
                 run.told(source.views, "cannot restore")
-            elif names.count(name) > 1 and not (live and live.lineage == source.lineage):
+            elif names.count(name) > 1 and not is_heir:
                 run.fail("no refusal", f"{name} is the name of another old table", *facts)
             else:
                 self.restore(name, source, live, facts)
@@ -229,8 +233,7 @@ class Judge:
     def judge_refusal(self, name, source, facts):
         """The audit checks that nothing has changed."""
         error = self.reply.error
-        self.run.sources[name] = [], facts | {"refused"} | {
-            fact for warning in self.reply.warnings for fact in self.run.facts_of(warning)}
+        self.run.sources.setdefault(name, ([], facts | {"refused"}))
         changes = self.changes_since(name, source)
         others = [entry.step for entry, before, after in changes
                   if not isinstance(entry.step, Write) or has_lost(before, after)]
@@ -256,27 +259,29 @@ class Judge:
         table = run.db.tables[name] = outcome.table
         if run.db.levels and not live and table.kind.is_by_time and not (
                 table.history or table.has_own_keep):
-            begin_history(run, table, run.db.levels)
-        run.sources[name] = [outcome.source, *self.later_sources(name, source, table)], facts
+            table.has_own_keep = bool(self.statement.new)
+            if not self.statement.new:
+                begin_history(run, table, run.db.levels)
+        run.sources[name] = [outcome.source], facts
+        if not self.statement.new:
+            self.check_later_rows(name, source)
         if live and (live.has_sites, live.kind.constants) != (
                 source.has_sites, source.kind.constants):
             raise Astray("the model has no table with the fields of two kinds")
         run.note(table, "RESTORE")
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
-        self.explain_warnings(name, outcome, taken)
+        self.explain_warnings(name, live, outcome, taken)
         if not self.statement.label and not self.statement.new:
             self.judge_choice(name, source, table, facts)
 
-    def later_sources(self, name, source, table):
+    def check_later_rows(self, name, source):
         """After a shorter retention, RESTORE also reads the later checkpoints."""
         changes = self.changes_since(name, source)
         old_ids = {row.id for row in source.rows}
         if any(isinstance(entry.step, Expire) and {row.id for row in before.rows} - old_ids
                for entry, before, _ in changes):
             raise Astray("the model does not know which later rows come back")
-        outcomes = (restored.merged(before, table, ()) for _, before, _ in changes)
-        return [outcome.source for outcome in outcomes if outcome]
 
     def judge_counts(self, name, outcome, facts):
         run = self.run
@@ -292,23 +297,28 @@ class Judge:
         if outcome.doubtful and not run.told([name], rf"\b{outcome.doubtful}\b"):
             run.report("doubled rows are not reported", f"{outcome.doubtful} of {name}", *facts)
 
-    def explain_warnings(self, name, outcome, taken):
+    def explain_warnings(self, name, live, outcome, taken):
         run, table = self.run, outcome.table
         if outcome.source.history or outcome.source.has_own_keep:  # its retention outlasts history
             run.told([name], "keeps its longer one")
         if outcome.new_columns:
             run.told([name], "back, with nulls")
-        if table.kind_name == "metrics":
-            run.told(table.views, "PromQL cannot read")
         run.told(taken, "cannot restore|another query")
-        run.told([view for view, old in outcome.source.views.items() if view in table.views and (
-            table.views[view].column != old.column or "renamed column" in run.sources[name][1])],
-            "another query|cannot take the old buckets")
-        for summary_name, summary in table.named_summaries(name).items():
-            if any(row.time < summary.frozen_until for row in outcome.added):
-                run.told([summary_name], "not counted in|count twice")
-            if outcome.added and getattr(summary, "has_offset", False):
-                run.told([summary_name], "start_offset")
+        run.told([view for view, old in outcome.source.views.items()
+                  if view in table.views and table.views[view].column != old.column],
+                 "cannot take the old buckets")
+        olds = outcome.source.named_summaries(name)
+        lives = live.named_summaries(name) if live else {}
+        for key, summary in table.named_summaries(name).items():
+            is_short = False
+            if any(row.time < summary.frozen_until for row in outcome.source.rows):
+                is_short |= run.told([key], "stored but not counted")
+            if live and key in olds and restored.clash(table, olds[key], lives.get(key, live)):
+                is_short |= run.told([key], DIFFERING)
+            if is_short and summary is table.history:
+                summary.announced |= {"rows"}
+            if live and key not in lives and any(r.time < summary.frozen_until for r in live.rows):
+                run.told([key], AS_THEY_WERE)
 
     def explain_choice(self):
         """A warning of a later change, or of an earlier drop, needs one in the journal."""
@@ -349,8 +359,6 @@ class Judge:
     def judge_database(self):
         run = self.run
         run.db.rules = self.source.rules | run.db.rules
-        run.told([rule for rule, query in run.db.rules.items() if not query.fits(run.db)],
-                 "will fail")
         if self.source.levels or run.db.levels:
             run.told([run.name], "keeps its present one|get their history back")
         if self.source.levels and not run.db.levels:

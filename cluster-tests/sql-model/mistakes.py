@@ -81,8 +81,9 @@ class Restore:
                 f" WHERE NOT EXISTS (SELECT FROM {self.table} t WHERE {same})")
 
     def precedes_update(self, run):
-        """Once the leader forces no more checkpoints, an update counts for the restore point."""
-        return any(run.kept[1] == f" FROM CHECKPOINT {int(index)}" and b"update" in causes
+        """Whether a checkpoint since the restore point is kept for an update of the table."""
+        point = run.kept[1].rpartition(" ")[2]
+        return any(point and int(index) >= int(point) and b"update" in causes
                    and f"{run.database}.{self.table}" in relations.decode().split(", ")
                    for index, _, causes, relations, _
                    in run.succeed(run.own, "SHOW CHECKPOINTS").rows)

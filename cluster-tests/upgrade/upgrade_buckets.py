@@ -111,10 +111,11 @@ class Buckets(unittest.TestCase):
             self.compare("plain", "states", *LEVELS)
 
     def test_restore_into_wider_types_and_own_buckets(self):
+        """The own buckets are whole, because only 0.5.0 replaces one that has fewer rows."""
         self.both(KEEP, DROP_ROWS.format("03-01"))
         self.back_up()
-        self.both("DROP TABLE t CASCADE", WIDE, ROWS.format("1, 900, 2", "a,c"),
-                  ROWS.format("1, 900", "b"), PLAIN, KEEP, DROP_ROWS.format("02-01"),
+        self.both("DROP TABLE t CASCADE", WIDE, ROWS.format("1, 900, 2", "c"),
+                  ROWS.format("1, 863", "b"), PLAIN, KEEP, DROP_ROWS.format("02-01"),
                   "RESTORE TABLE t FROM BACKUP")
         self.compare("plain", *LEVELS)
 

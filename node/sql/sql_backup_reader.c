@@ -71,6 +71,7 @@ static enum err_code describe(struct open_backup *b, const char *dir, struct err
     if (code == ERR_OK) {
         b->backup.files.index = d->index;
         b->backup.time_ms = d->time_ms;
+        b->backup.cluster_id = d->cluster_id;
         code = backup_files_dir(dir, b->files_dir, sizeof b->files_dir, e);
     }
     backup_description_free(d);

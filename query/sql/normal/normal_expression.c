@@ -59,13 +59,13 @@ const char *sql_normal_depend(struct sql_normalizer *n, const struct table *t, c
                     t->name);
         sql_hint(context_of(n), "Create the view in the database of its tables.");
     }
-    const struct sql_renaming *r = &n->renaming;
-    bool is_renamed =
-        r->relation != NULL && r->relation->id == t->id &&
-        (field == NULL || r->field == NULL ? field == r->field : strcmp(field, r->field) == 0);
     const char *name = field != NULL ? field : t->name;
-    if (is_renamed) {
-        name = r->name;
+    for (const struct sql_renaming *r = &n->renaming; r != NULL; r = r->next) {
+        if (r->relation != NULL && r->relation->id == t->id &&
+            (field == NULL || r->field == NULL ? field == r->field
+                                               : strcmp(field, r->field) == 0)) {
+            name = r->name;
+        }
     }
     struct stored_index index;
     bool is_listed = field != NULL && table_find_field(t, bytes_str(field), &index) &&

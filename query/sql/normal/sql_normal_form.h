@@ -43,6 +43,7 @@ struct sql_renaming {
     const struct table *relation;
     const char *field; /* the column to rename; NULL: the relation itself is renamed */
     const char *name;  /* the new name */
+    const struct sql_renaming *next; /* a simultaneous one, of a relation that the view reads */
 };
 
 /* Rewrites a view's query for a rename that is not in the catalog yet. The renamed relation may be

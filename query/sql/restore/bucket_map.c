@@ -31,8 +31,10 @@ static bool open_converter(struct bucket_map *m, const struct rollup_definition 
 static bool has_same_series(const struct restorer *r, const struct field_map *f)
 {
     const struct restore_item *item = restore_item_of(r, table_relation_id(f->old));
-    bool is_same = restore_is_same(r, f->old, f->live) ||
-                   strcmp(item != NULL ? item->name : f->old->name, f->live->name) == 0;
+    const struct table *live = restore_counterpart(r, f->old);
+    bool is_same = item != NULL
+                       ? !item->is_left_out && item->live_id == f->live->id
+                       : live != NULL && table_relation_id(live) == table_relation_id(f->live);
     for (size_t i = 0; i < f->old->tag_count; i++) {
         is_same &= !f->old->tags[i].primary || f->tags[i].place != FIELD_MISSING;
     }
@@ -40,24 +42,23 @@ static bool has_same_series(const struct restorer *r, const struct field_map *f)
 }
 
 /* The signature of a state view has only the types of its expressions. */
-static bool has_same_states(const struct restorer *r, const struct table *old,
-                            const struct table *live)
+static bool has_same_states(struct restorer *r, const struct table *old, const struct table *live)
 {
     return old->declared.rollup.precision == live->declared.rollup.precision &&
            (restore_is_same(r, old, live) ||
             restore_item_of(r, table_relation_id(old))->is_created ||
-            strcmp(old->declared.query, live->declared.query) == 0);
+            restore_has_same_query(r, old, live));
 }
 
 bool bucket_map_init(struct bucket_map *m, const struct restore_source *s, const struct table *old,
                      const struct catalog *catalog, const struct table *live)
 {
-    const struct restorer *r = s->restorer;
+    struct restorer *r = s->restorer;
     const struct rollup_definition *d = &live->declared.rollup;
     *m = (struct bucket_map){.live = table_ref((struct table *)(uintptr_t)live)};
-    if (!field_map_init(&m->fields, r,
-                        catalog_table_of_id(s->catalog, old->declared.rollup.source_id),
-                        catalog_table_of_id(catalog, d->source_id))) {
+    if (!field_map_init_partly(&m->fields, r,
+                               catalog_table_of_id(s->catalog, old->declared.rollup.source_id),
+                               catalog_table_of_id(catalog, d->source_id))) {
         return false;
     }
     bool fits = has_same_series(r, &m->fields) &&

@@ -14,32 +14,52 @@ static bool refuse(const struct field_map *m, const struct restorer *r, const ch
     return false;
 }
 
-static uint32_t id_of(const struct table *t, struct table_field f)
+/* Finds the field of 'other' that has the lineage of a field of 't'. */
+static bool find_kin(const struct restorer *r, const struct table *t, struct table_field f,
+                     const struct table *other, struct stored_index *out)
 {
-    return f.is_tag ? t->tags[f.place].id : t->columns[f.place].id;
-}
-
-/* Ids follow a renamed field, but those of a backup may be from another cluster. */
-static bool find_live(const struct field_map *m, const struct restorer *r, struct table_field old,
-                      struct stored_index *out)
-{
-    if (!old.is_tag && old.place == 0) {
-        *out = table_column_index(0);
-        return true;
-    }
-    bool has_name = table_find_field(m->live, bytes_str(old.name), out);
-    if (m->old->id != m->live->id || m->old->index_created != m->live->index_created ||
-        m->old->version >= m->live->version || (has_name && r->tree->backup != NULL)) {
-        return has_name;
-    }
-    for (struct stored_index i = {0}; i.in_storage < table_field_count(m->live); i.in_storage++) {
-        struct table_field live = table_field(m->live, i);
-        if (live.is_tag == old.is_tag && id_of(m->live, live) == id_of(m->old, old)) {
-            *out = i;
+    uint64_t origin = table_field_origin(t, f);
+    for (out->in_storage = 0; !r->is_foreign && out->in_storage < table_field_count(other);
+         out->in_storage++) {
+        if (table_field_origin(other, table_field(other, *out)) == origin) {
             return true;
         }
     }
-    return has_name;
+    return false;
+}
+
+bool field_map_find(const struct restorer *r, const struct table *old, struct table_field f,
+                    const struct table *live, struct stored_index *out)
+{
+    struct stored_index rival;
+    if (find_kin(r, old, f, live, out)) {
+        return true;
+    }
+    if (!f.is_tag && f.place == 0) {
+        *out = table_column_index(0);
+        return true;
+    }
+    return table_find_field(live, bytes_str(f.name), out) &&
+           !find_kin(r, live, table_field(live, *out), old, &rival);
+}
+
+bool field_map_may_descend(const struct table *old, const struct table *live)
+{
+    return table_relation_id(old) == table_relation_id(live) && old->version < live->version &&
+           (old->id == live->id ? old->index_created == live->index_created : old->id < live->id);
+}
+
+/* Without a lineage, ids are the only sign of a rename. Most rewrites preserve them. */
+static bool seems_renamed(const struct field_map *m, struct table_field old)
+{
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(m->live); i.in_storage++) {
+        struct table_field live = table_field(m->live, i);
+        if (live.is_tag == old.is_tag &&
+            table_field_id(m->live, live) == table_field_id(m->old, old)) {
+            return i.in_storage > 0 && strcmp(live.name, old.name) != 0;
+        }
+    }
+    return false;
 }
 
 /* The digits after the second that a timestamp field may have. */
@@ -70,42 +90,85 @@ static bool can_convert(const struct field_map *m, struct table_field old, struc
     return old.type == live.type || value_can_widen(old.type, live.type);
 }
 
-static bool map_field(struct field_map *m, const struct restorer *r, struct table_field old)
+static bool are_kin(const struct field_map *m, struct table_field old, struct table_field live)
+{
+    return !m->is_foreign && table_field_origin(m->old, old) == table_field_origin(m->live, live);
+}
+
+static bool is_converted(const struct field_map *m, struct table_field old, struct table_field live)
+{
+    uint64_t then = old.declared->lineage.conversion;
+    uint64_t now = live.declared->lineage.conversion;
+    if (are_kin(m, old, live)) {
+        return now != then;
+    }
+    if (!m->is_traced && field_map_may_descend(m->old, m->live)) {
+        return now != then || (m->old->id != m->live->id && old.type != live.type);
+    }
+    return now != 0 && now != then &&
+           !(m->is_foreign && then != 0); /* two sites may run the same migration */
+}
+
+static bool has_kept_values(const struct field_map *m, struct table_field old,
+                            struct table_field live)
+{
+    uint64_t revival = live.declared->lineage.revival;
+    if (are_kin(m, old, live) || revival != 0) {
+        return revival == old.declared->lineage.revival;
+    }
+    return !m->is_traced && (!field_map_may_descend(m->old, m->live) ||
+                             table_field_id(m->live, live) < m->old->column_id_next);
+}
+
+/* Returns why the live table cannot take the field, or NULL. */
+static const char *map_field(struct field_map *m, const struct restorer *r, struct table_field old)
 {
     struct mapped_field *f = &(old.is_tag ? m->tags : m->columns)[old.place];
-    bool is_same = restore_is_same(r, m->old, m->live);
     struct stored_index index;
-    if (!find_live(m, r, old, &index)) {
+    if (!m->is_traced && field_map_may_descend(m->old, m->live) && seems_renamed(m, old)) {
+        return "may have been renamed";
+    }
+    if (!field_map_find(r, m->old, old, m->live, &index)) {
         m->missing_count++;
-        return !(old.is_key && is_same) || refuse(m, r, old.name, "no longer tells series apart");
+        if (table_find_field(m->live, bytes_str(old.name), &index)) {
+            return "is another column now";
+        }
+        return old.is_key && restore_is_same(r, m->old, m->live) ? "no longer tells series apart"
+                                                                 : NULL;
     }
     struct table_field live = table_field(m->live, index);
     if (old.is_tag != live.is_tag || (old.is_key && !live.is_key) ||
         (old.is_tag ? field_map_old_tag : field_map_old_column)(m, live.place) != FIELD_MISSING) {
-        return refuse(m, r, live.name, "has another role now");
+        return "has another role now";
     }
     if (!can_convert(m, old, live)) {
-        return refuse(m, r, live.name, "has another type now");
+        return "has another type now";
     }
-    *f = (struct mapped_field){live.place, old.type, live.type, 1,
-                               !is_same || id_of(m->live, live) < m->old->column_id_next};
+    if (is_converted(m, old, live)) {
+        return "has converted values now";
+    }
+    *f = (struct mapped_field){live.place, old.type, live.type, 1, has_kept_values(m, old, live)};
     for (uint32_t i = m->old->precision; old.type == VALUE_TIMESTAMP && i < m->live->precision;
          i++) {
         f->factor *= 10;
     }
-    return true;
+    return NULL;
 }
 
-bool field_map_init(struct field_map *m, const struct restorer *r, const struct table *old,
-                    const struct table *live)
+static bool init(struct field_map *m, const struct restorer *r, const struct table *old,
+                 const struct table *live, bool needs_all)
 {
     struct sql_context *c = r->x->context;
-    *m = (struct field_map){.old = old, .live = table_ref((struct table *)(uintptr_t)live)};
+    *m = (struct field_map){.is_foreign = r->is_foreign,
+                            .old = old,
+                            .live = table_ref((struct table *)(uintptr_t)live)};
     m->columns = mem_array(table_field_count(old), sizeof *m->columns);
     m->tags = m->columns + old->column_count;
     for (size_t i = 0; i < table_field_count(old); i++) {
         m->columns[i].place = FIELD_MISSING;
     }
+    struct stored_index time;
+    m->is_traced = find_kin(r, old, table_field(old, table_column_index(0)), live, &time);
     if (table_traits(old) != table_traits(live) &&
         !(table_traits(old)->replaces_duplicates && table_traits(live)->keeps_equal_times)) {
         sql_fail(c, SQLSTATE_DATATYPE_MISMATCH, "\"%s\" was %s, and is %s now", live->name,
@@ -114,7 +177,11 @@ bool field_map_init(struct field_map *m, const struct restorer *r, const struct 
     }
     for (struct stored_index i = {0}; i.in_storage < table_field_count(old) && !sql_failed(c);
          i.in_storage++) {
-        (void)map_field(m, r, table_field(old, i));
+        struct table_field f = table_field(old, i);
+        const char *reason = map_field(m, r, f);
+        if (reason != NULL && (needs_all || f.is_key)) {
+            (void)refuse(m, r, f.name, reason);
+        }
     }
     for (size_t i = 0; i < live->tag_count && !sql_failed(c); i++) {
         const struct tag *g = &live->tags[i];
@@ -124,6 +191,18 @@ bool field_map_init(struct field_map *m, const struct restorer *r, const struct 
         }
     }
     return !sql_failed(c);
+}
+
+bool field_map_init(struct field_map *m, const struct restorer *r, const struct table *old,
+                    const struct table *live)
+{
+    return init(m, r, old, live, true);
+}
+
+bool field_map_init_partly(struct field_map *m, const struct restorer *r, const struct table *old,
+                           const struct table *live)
+{
+    return init(m, r, old, live, false);
 }
 
 void field_map_deinit(struct field_map *m)

@@ -1,20 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Gives a materialized view the buckets that it cannot compute, because their rows are gone.
  *
- * It first freezes the live view as far as rows are missing. Each old bucket before that boundary is
- * then loaded, unless the live one counts at least as many rows. Buckets are never added up, so a
- * restored row counts once. */
+ * Both buckets of a series and time may count rows that the other lacks. The live one therefore changes only if that provably loses nothing:
+ *
+ *   the live bucket                              result
+ *   is missing                                   the old one
+ *   counts just the rows that the source stores  the old one, if that counts more
+ *   counts the same rows                         it gets the measures that it lacks
+ *   has only earlier or only later rows          their sum; only history knows those times
+ *   is any other                                 it stays, and counts as differing */
 #include "sql/dml/buckets/bucket_changes.h"
-#include "sql/dml/buckets/bucket_copy.h"
-#include "sql/restore/bucket_map.h"
+#include "sql/dml/buckets/bucket_walk.h"
+#include "sql/restore/gap_copy.h"
+#include "sql/restore/row_bag.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/ended/series_cursor.h"
-#include "tsdb/rollup/rollup_apply.h"
-#include "tsdb/rollup/rollup_copy.h"
-#include "tsdb/rollup/rollup_hooks.h"
-#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/rollup/bucket_merge.h"
+#include "tsdb/rollup/bucket_sum.h"
 
-enum { LOAD_SIZE = 256 * LIMIT_KIB, PINNED_SERIES_MAX = 1024 };
+enum { PINNED_SERIES_MAX = 1024 };
 
 struct view_restore {
     struct restorer *restorer;
@@ -26,115 +30,136 @@ struct view_restore {
     struct series_cursor *cursor;
     const struct series *series; /* the next old one; NULL at the end */
     uint64_t series_count;
+    int64_t seen;       /* the time of the previous source, which has counted the earlier buckets */
+    uint64_t uncounted; /* such buckets in the writer */
     struct bucket_walk old_buckets;
+    struct bucket_walk old_inputs; /* what the rows or finer buckets of the source give */
+    struct bucket_walk live_buckets;
+    struct bucket_merge merges[2];
+    struct bucket_writer writer;
+    struct bucket_sum sum;
+    struct gap_copy gaps;
+    struct rollup_coverage old_gaps; /* with those of late rows that the walk has found */
+    bool closes_gaps;
+    struct row_bag seen_series; /* with 'closes_gaps': the live keys of the old series */
 };
-
-static void commit_load(const struct bucket_writer *w, struct bytes change)
-{
-    const struct view_restore *k = w->owner;
-    (void)restore_commit_buckets(k->restorer, w->view, change);
-}
-
-static struct bucket_writer writer_of(const struct view_restore *k)
-{
-    return (struct bucket_writer){.x = k->restorer->x,
-                                  .view = k->map.live,
-                                  .commit = commit_load,
-                                  .owner = k,
-                                  .pace = &k->restorer->pace,
-                                  .change_size = LOAD_SIZE};
-}
 
 static struct bytes tags_of(const struct view_restore *k)
 {
     return series_tags(k->series, k->source->view->index);
 }
 
-/* --- the boundary --- */
-
-/* Returns the end of the buckets whose rows or finer buckets the source has, but the live state
- * cannot hold. */
-static int64_t expired_end(const struct view_restore *k, const struct tsdb_view *v, bool is_same)
+static bool convert(struct view_restore *k, struct bucket_walk *w, struct bucket_words *out)
 {
-    const struct rollup_state *s = rollups_find(v->version->rollups, k->map.live->id);
-    const struct table *input = catalog_table_of_id(v->version->catalog, rollup_input_id(s));
-    const struct restore_item *table =
-        restore_item_of(k->restorer, table_relation_id(k->map.fields.old));
-    uint64_t now_ms = sql_now_ms(k->restorer->x->context);
-    int64_t cutoff = is_same ? INT64_MIN : input->time_floor;
-    if (s->parent_id == 0 && table != NULL && table->expired_count > 0) {
-        cutoff = rollup_floor_at(v->version, input, now_ms);
-    }
-    int64_t end = rollup_round_up(&s->scale, cutoff);
-    int64_t ended = rollup_watermark_at(k->map.live, now_ms);
-    return end < ended ? end : ended;
+    struct err e;
+    *out = bucket_walk_current(w);
+    return bucket_convert(k->map.converter, out, &e) == ERR_OK ||
+           sql_fail_with(k->restorer->x->context, &e);
 }
 
-static void freeze_stored(struct view_restore *k, int64_t end)
-{
-    struct restorer *r = k->restorer;
-    if (sql_await_buckets(r->x, k->map.live, end - 1)) {
-        (void)restore_change_buckets(
-            r, k->map.live, (struct rollup_change){.action = ROLLUP_FREEZE, .last = end - 1});
-    } else if (!restore_tolerate(r, "the buckets of expired rows in", k->item->name)) {
-        sql_fail(r->x->context, SQLSTATE_SERIALIZATION_FAILURE,
-                 "old buckets of \"%s\" have changed meanwhile", k->item->name);
-    }
-}
-
-/* A record without a bucket creates no series, but its tags must be valid. */
-static void load_boundary(struct view_restore *k, int64_t frozen)
+/* Whether two buckets are equal in all measures that both have. */
+static bool agree(struct view_restore *k, struct bucket_words a, struct bucket_words b)
 {
     const struct rollup_definition *d = &k->map.live->declared.rollup;
-    const struct table *t = k->map.fields.live;
-    struct rollup_tag_source tags[LIMIT_TAGS_MAX] = {{0}};
-    struct bytes texts[LIMIT_TAGS_MAX];
-    for (size_t i = 0; i < t->tag_count; i++) {
-        enum value_type type = t->tags[i].type;
-        texts[i] = bytes_str(type == VALUE_BOOL ? "false" : (type == VALUE_BYTES ? "\\x00" : "0"));
-        tags[i] = (struct rollup_tag_source){t->tags[i].name, NULL, &texts[i]};
-    }
-    struct bucket_writer w = writer_of(k);
-    struct buf *record = bucket_writer_begin_series(&w, frozen);
-    rollup_record_put_tags(record, (struct bytes){0}, tags, t->tag_count);
-    bucket_writer_put(
-        &w, (struct bucket_words){.start = rollup_round_down(
-                                      &(struct bucket_scale){d->width, d->origin}, INT64_MAX)});
-    bucket_writer_end(&w);
+    struct bucket_words filled[] = {b, a};
+    (void)bucket_merge(&k->merges[0], d, a, &filled[0]);
+    (void)bucket_merge(&k->merges[1], d, b, &filled[1]);
+    return a.words[0] == b.words[0] && rollup_buckets_match(d, filled[0], filled[1]);
 }
 
-/* An unfinished RECOMPUTE FROZEN would overwrite the loaded buckets. */
-static void await_recomputation(struct view_restore *k, const struct tsdb_view *v)
+/* Invalidates the last converted bucket. */
+static bool counts_old_inputs(struct view_restore *k, struct bucket_words live, int64_t old_start)
 {
-    const struct rollup_state *s = rollups_find(v->version->rollups, k->map.live->id);
-    if (s->frozen > INT64_MIN && !rollup_can_freeze(s, s->frozen - 1) &&
-        !sql_failed(k->restorer->x->context)) {
-        (void)sql_await_buckets(k->restorer->x, k->map.live, s->frozen - 1);
-    }
+    struct bucket_words b;
+    return bucket_walk_seek(&k->old_inputs, old_start) == old_start &&
+           convert(k, &k->old_inputs, &b) && agree(k, live, b);
 }
 
-/* A new view takes the old boundary by a load, which discards what it has computed before that. A
- * view that has survived keeps its buckets. */
-static void raise_boundary(struct view_restore *k, const struct tsdb_view *v)
+/* For two different buckets of history. False: they may share rows. */
+static bool add_up(struct view_restore *k, struct bucket_words live, struct bucket_words *b)
 {
-    bool is_same = restore_is_same(k->restorer, k->old, k->map.live);
-    int64_t frozen = rollup_frozen_in(v, k->map.live);
-    int64_t old_frozen =
-        bucket_convert_time(k->map.converter, rollup_frozen_in(k->source->view, k->old));
-    if (!is_same && frozen < old_frozen) {
-        load_boundary(k, old_frozen);
-        frozen = old_frozen;
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    const struct time_range now = bucket_row_span(d, live);
+    const struct time_range then = bucket_row_span(d, *b);
+    if (now.last < then.first || then.last < now.first) {
+        bucket_sum_set(&k->sum, d, live);
+        bucket_sum_add(&k->sum, d, *b);
+        *b = k->sum.total;
+        gap_copy_note(&k->gaps.copied, k->map.live, live.start);
+        return true;
     }
-    int64_t lowest = frozen < old_frozen ? frozen : old_frozen;
-    int64_t end = expired_end(k, v, is_same);
-    k->item->frozen_min = lowest < k->item->frozen_min ? lowest : k->item->frozen_min;
-    end = old_frozen > end ? old_frozen : end;
-    if (frozen < end && !sql_failed(k->restorer->x->context)) {
-        freeze_stored(k, end);
+    if (then.first < now.first || now.last < then.last || bucket_merge(&k->merges[0], d, live, b)) {
+        gap_copy_note(&k->gaps.lacking, k->map.live, live.start);
+    }
+    return false;
+}
+
+/* Replaces the old bucket *b by the one that the view should get. False: the live one stays. */
+static bool merge(struct view_restore *k, int64_t old_start, struct bucket_words *b)
+{
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    const struct bucket_words live = bucket_walk_current(&k->live_buckets);
+    bool is_larger = b->words[0] > live.words[0];
+    if (k->source->previous != NULL) {
+        /* An earlier source may have given this bucket while it was still open. */
+        return is_larger && b->start + d->width > k->seen;
+    }
+    if (is_larger ? counts_old_inputs(k, live, old_start) : agree(k, live, *b)) {
+        bool changes = convert(k, &k->old_buckets, b) && bucket_merge(&k->merges[0], d, live, b);
+        k->item->counts.present += changes ? 0 : 1;
+        if (is_larger) {
+            gap_copy_note(&k->gaps.copied, k->map.live, live.start);
+        }
+        return changes;
+    }
+    gap_copy_note(&k->gaps.unmatched, k->map.live, live.start);
+    if (table_is_history(k->old) && convert(k, &k->old_buckets, b) && add_up(k, live, b)) {
+        return true;
+    }
+    k->item->counts.present++;
+    k->item->counts.differing++;
+    return false;
+}
+
+/* After a failed read, a missing bucket does not mean that there is none. */
+static bool has_read(const struct view_restore *k)
+{
+    struct sql_context *c = k->restorer->x->context;
+    const struct err *old =
+        k->old_buckets.failure.code != ERR_OK ? &k->old_buckets.failure : &k->old_inputs.failure;
+    return !sql_failed(c) && (old->code == ERR_OK || restore_source_fail(k->source, old)) &&
+           (k->live_buckets.failure.code == ERR_OK || sql_fail_with(c, &k->live_buckets.failure));
+}
+
+/* Passes the live buckets that start in [from, end), for which the source has none. */
+static void pass_live(struct view_restore *k, int64_t from, int64_t end)
+{
+    for (; k->closes_gaps && (from = bucket_walk_seek(&k->live_buckets, from)) < end; from++) {
+        gap_copy_note(&k->gaps.unmatched, k->map.live, from);
     }
 }
 
-/* --- the buckets --- */
+static void copy_buckets(struct view_restore *k)
+{
+    struct bucket_words b;
+    int64_t passed = INT64_MIN;
+    for (int64_t start = bucket_walk_seek(&k->old_buckets, INT64_MIN);
+         start != BUCKET_WALK_END && has_read(k) && convert(k, &k->old_buckets, &b);
+         start = bucket_walk_seek(&k->old_buckets, start + 1)) {
+        pass_live(k, passed, b.start);
+        passed = b.start + 1;
+        bool is_missing = bucket_walk_seek(&k->live_buckets, b.start) != b.start;
+        if (is_missing) {
+            gap_copy_note(&k->gaps.copied, k->map.live, b.start);
+        }
+        if ((is_missing || merge(k, start, &b)) && has_read(k)) {
+            bucket_writer_put(&k->writer, b);
+            k->uncounted += b.start < k->seen ? 1 : 0;
+        }
+    }
+    pass_live(k, passed, BUCKET_WALK_END);
+    (void)has_read(k);
+}
 
 /* Returns the name of a tag whose null keeps the old series from being created, or NULL. */
 static const char *lacking_tag(const struct view_restore *k)
@@ -151,77 +176,127 @@ static const char *lacking_tag(const struct view_restore *k)
     return NULL;
 }
 
-static void copy_series(struct view_restore *k, const struct tsdb_view *v, struct bucket_copy *copy,
+static void copy_series(struct view_restore *k, const struct tsdb_view *v,
                         const struct series *live, struct time_range times)
 {
-    bucket_walk_begin(&copy->own, live, times);
-    bucket_walk_begin(copy->source, k->series,
-                      (struct time_range){bucket_map_old_time(&k->map, times.first),
-                                          bucket_map_old_time(&k->map, times.last)});
+    const struct time_range old_times = {bucket_map_old_time(&k->map, times.first),
+                                         bucket_map_old_time(&k->map, times.last)};
+    bucket_walk_begin(&k->live_buckets, live, times);
+    bucket_walk_begin(&k->old_buckets, k->series, old_times);
+    bucket_walk_begin(&k->old_inputs, k->series, old_times);
     const struct table *t = k->map.fields.live;
     const char *lacking = lacking_tag(k);
-    struct buf *record = bucket_writer_begin_series(&copy->writer, times.last + 1);
+    struct buf *record = bucket_writer_begin_series(&k->writer, times.last + 1);
     if (lacking == NULL) {
         rollup_record_put_tags(record, tags_of(k), k->tags, t->tag_count);
     } else if (live != NULL) {
         rollup_record_put_own_tags(record, series_tags(live, v->index), t);
-    } else if (bucket_walk_seek(copy->source, INT64_MIN) != BUCKET_WALK_END) {
+    } else if (bucket_walk_seek(&k->old_buckets, INT64_MIN) != BUCKET_WALK_END) {
         sql_fail(k->restorer->x->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "an old series has no value for the tag \"%.63s\": drop its NOT NULL and repeat "
                  "the statement, or use AS",
                  lacking);
     }
-    bucket_copy_series(copy);
-    (void)(copy->source->failure.code == ERR_OK ||
-           restore_source_fail(k->source, &copy->source->failure));
+    copy_buckets(k);
+}
+
+/* The view of a plan has the cutoffs of its snapshot, which a longer retention will clear. */
+static int64_t live_cutoff(const struct view_restore *k)
+{
+    const struct restorer *r = k->restorer;
+    return (restore_is_planning(r) ? catalog_table_of_id(r->plan.catalog, k->map.live->id)
+                                   : k->map.live)
+        ->time_floor;
+}
+
+/* A level that exists only in the plan is computed from its input. */
+static uint64_t stored_id_of(const struct tsdb_view *v, uint64_t id)
+{
+    while (id != 0 && rollups_find(v->version->rollups, id) == NULL) {
+        id = catalog_table_of_id(v->version->catalog, id)->declared.rollup.parent_id;
+    }
+    return id;
 }
 
 /* Compares some series with one state, which is pinned for only that long. */
 static void copy_some(struct view_restore *k, const struct tsdb_view *v, const struct table *view)
 {
     struct sql_context *c = k->restorer->x->context;
-    const struct rollup_state *state = rollups_find(v->version->rollups, view->id);
-    int64_t first = rollup_round_up(&state->scale, view->time_floor);
-    if (first >= state->frozen) {
+    const struct rollup_definition *d = &view->declared.rollup;
+    int64_t first = rollup_round_up(&(struct bucket_scale){d->width, d->origin}, live_cutoff(k));
+    if (first >= k->item->frozen) {
         k->series = NULL;
         return;
     }
-    const struct time_range times = {first, state->frozen - 1};
+    const struct time_range times = {first, k->item->frozen - 1};
+    k->gaps.compared = times;
     size_t series_max = copy_pace_series_max(&k->restorer->pace, PINNED_SERIES_MAX);
-    struct bucket_copy copy = {.source = &k->old_buckets,
-                               .converter = k->map.converter,
-                               .merge = {.rule = BUCKET_MERGE_WHOLE},
-                               .writer = writer_of(k)};
     struct buf key = {0};
-    bucket_walk_init(&copy.own, c, v, view, view->id);
+    k->writer = restore_bucket_writer(k->restorer, view);
+    k->uncounted = 0;
+    k->seen = k->source->previous != NULL
+                  ? rollup_time_at(view->store, (int64_t)(k->source->previous->time_us / 1000))
+                  : INT64_MIN;
+    bucket_walk_init(&k->live_buckets, c, v, view, stored_id_of(v, view->id));
     for (size_t i = 0; i < series_max && k->series != NULL && restore_source_continue(k->source);
          i++) {
         const struct series *s = NULL;
         field_map_key(&k->map.fields, tags_of(k), &key);
+        (void)(!k->closes_gaps || row_bag_add(&k->seen_series, hash128(buf_bytes(&key))));
         struct err e;
         if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &e) == ERR_OK ||
             sql_fail_with(c, &e)) {
-            copy_series(k, v, &copy, s, times);
+            copy_series(k, v, s, times);
         }
         k->series = series_cursor_next(k->cursor);
         restore_report_progress(k->restorer, view->name, "series", ++k->series_count,
                                 series_set_total(k->map.fields.old->series));
     }
-    bucket_copy_end(&copy);
-    k->item->restored_count += copy.writer.loaded_count;
-    k->item->present_count += k->old == k->item->old ? copy.present_count : 0;
+    bucket_writer_end(&k->writer);
+    bucket_walk_deinit(&k->live_buckets);
+    k->item->restored_count +=
+        k->writer.loaded_count > k->uncounted ? k->writer.loaded_count - k->uncounted : 0;
     buf_deinit(&key);
+}
+
+static void pass_new_series(struct view_restore *k, const struct tsdb_view *v)
+{
+    struct sql_context *c = k->restorer->x->context;
+    struct series_cursor *all = series_cursor_open(v, k->map.fields.live, series_all());
+    struct err e;
+    bucket_walk_init(&k->live_buckets, c, v, k->map.live, k->map.live->id);
+    for (const struct series *s = NULL; has_read(k) && (s = series_cursor_next(all)) != NULL;) {
+        if (!row_bag_take(&k->seen_series, hash128(s->key))) {
+            bucket_walk_begin(&k->live_buckets, s, k->gaps.compared);
+            pass_live(k, INT64_MIN, BUCKET_WALK_END);
+        }
+    }
+    bucket_walk_deinit(&k->live_buckets);
+    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+}
+
+/* Gaps close only after the last series. */
+static void update_gaps(struct view_restore *k, const struct tsdb_view *v)
+{
+    bool closes = k->closes_gaps && k->series == NULL;
+    if (closes) {
+        pass_new_series(k, v);
+    }
+    for (struct rollup_gap gap; rollup_compute_take_gap(k->old_buckets.compute, &gap);) {
+        rollup_coverage_add(&k->old_gaps, gap);
+    }
+    gap_copy_commit(&k->gaps, k->restorer, &k->map, &k->old_gaps, closes);
 }
 
 /* Warns if the old level has a bucket before the cutoff of the live one. */
 static void warn_of_expired(struct view_restore *k)
 {
     const struct table *live = k->map.live;
-    if (!table_is_history(live) || live->time_floor == INT64_MIN) {
+    if (!table_is_history(live) || live_cutoff(k) == INT64_MIN) {
         return;
     }
     const struct time_range times = {k->old->time_floor,
-                                     bucket_map_old_time(&k->map, live->time_floor - 1)};
+                                     bucket_map_old_time(&k->map, live_cutoff(k) - 1)};
     struct bucket_walk walk;
     bucket_walk_init(&walk, k->restorer->x->context, k->source->view, k->old, k->old->id);
     struct series_cursor *all =
@@ -244,18 +319,47 @@ static void warn_of_expired(struct view_restore *k)
     (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || restore_source_fail(k->source, &e));
 }
 
+/* For a dry run: a view that is still to be created gets all old buckets. */
+static void count_all(struct view_restore *k)
+{
+    for (; k->series != NULL && k->item->frozen > INT64_MIN && k->source->previous == NULL &&
+           has_read(k);
+         k->series = series_cursor_next(k->cursor)) {
+        bucket_walk_begin(&k->old_buckets, k->series,
+                          (struct time_range){INT64_MIN, k->item->frozen - 1});
+        for (int64_t time = INT64_MIN;
+             (time = bucket_walk_seek(&k->old_buckets, time)) != BUCKET_WALK_END; time++) {
+            k->item->restored_count++;
+        }
+    }
+    (void)has_read(k);
+    k->series = NULL;
+}
+
 bool restore_buckets(const struct restore_source *s, struct restore_item *item,
                      const struct table *old)
 {
     struct restorer *r = s->restorer;
     struct sql_context *c = r->x->context;
-    struct view_restore k = {.restorer = r, .source = s, .item = item, .old = old};
+    struct view_restore k = {
+        .restorer = r,
+        .source = s,
+        .item = item,
+        .old = old,
+        .gaps = {GAP_COPY_NO_TIMES, GAP_COPY_NO_TIMES, GAP_COPY_NO_TIMES, GAP_COPY_NO_TIMES},
+        .seen_series.context = c};
+    k.old_gaps = rollup_coverage_copy(&rollups_find(s->view->version->rollups, old->id)->coverage);
     k.cursor = series_cursor_open(
         s->view, catalog_table_of_id(s->catalog, old->declared.rollup.source_id), series_all());
     k.series = series_cursor_next(k.cursor);
     bucket_walk_init(&k.old_buckets, c, s->view, old, old->id);
-    for (bool is_first = s == &r->source; (is_first || k.series != NULL) && !sql_failed(c);
-         is_first = false) {
+    bucket_walk_init(&k.old_inputs, c, s->view, old, old->declared.rollup.parent_id);
+    k.merges[0].rule = k.merges[1].rule =
+        table_is_history(old) ? BUCKET_MERGE_BY_MEASURE : BUCKET_MERGE_WHOLE;
+    if (item->live_id == 0) {
+        count_all(&k);
+    }
+    for (bool is_first = s == &r->source; k.series != NULL && !sql_failed(c); is_first = false) {
         struct tsdb_view *v = NULL;
         const struct table *view = restore_pin(r, item, &v);
         if (view == NULL) {
@@ -265,17 +369,25 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
         copy_pace_to_live(&r->pace, r->x, r->database, k.map.fields.old);
         if (fits && is_first) {
             warn_of_expired(&k);
-            raise_boundary(&k, v);
-            await_recomputation(&k, v);
-        } else if (fits) {
+            k.closes_gaps = !restore_is_planning(r) &&
+                            gap_copy_may_close(rollups_find(v->version->rollups, view->id));
+        }
+        if (fits) {
             k.tags = bucket_map_tags(&k.map, r->x->arena, v);
             copy_some(&k, v, view);
+            update_gaps(&k, v);
         }
         bucket_map_deinit(&k.map);
-        r->x->backend->unpin(r->x->backend->self, v);
+        restore_unpin(r, v);
     }
     struct err e;
     bucket_walk_deinit(&k.old_buckets);
+    bucket_walk_deinit(&k.old_inputs);
+    bucket_merge_deinit(&k.merges[0]);
+    bucket_merge_deinit(&k.merges[1]);
+    rollup_coverage_deinit(&k.old_gaps);
+    bucket_sum_deinit(&k.sum);
+    row_bag_deinit(&k.seen_series);
     (void)(series_cursor_close(k.cursor, ERR_OK, &e) == ERR_OK || restore_source_fail(s, &e));
     return !sql_failed(c);
 }

@@ -20,7 +20,8 @@ bool restore_names_object(const struct restorer *r, const struct kept_cause *cau
 {
     return strcmp(cause->database, r->old_database) == 0 &&
            (restore_is_of_database(r) || cause->name[0] == '\0' ||
-            (r->relation_id != 0 && cause->relation_id == r->relation_id) ||
+            (r->relation_id != 0 &&
+             (cause->relation_id == r->relation_id || cause->relation_id == r->lineage)) ||
             strcmp(cause->name, r->tree->name.name) == 0);
 }
 

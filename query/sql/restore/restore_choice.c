@@ -190,9 +190,9 @@ static uint32_t changes_of(const struct restorer *r, const struct table *old)
     return kinds;
 }
 
-bool restore_precedes_truncation(const struct restorer *r, const struct table *old)
+bool restore_precedes_change(const struct restorer *r, const struct table *old)
 {
-    return (changes_of(r, old) & 1U << KEPT_TRUNCATE) != 0;
+    return changes_of(r, old) != 0;
 }
 
 bool restore_precedes_update(const struct restorer *r, const struct table *old)

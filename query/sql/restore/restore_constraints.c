@@ -2,7 +2,7 @@
 /* Adds the indexes, constraints and comments that the restored tables lack. One that the live rows
  * violate gives a warning. */
 #include "sql/describe/sql_describe.h"
-#include "sql/restore/restorer.h"
+#include "sql/restore/field_map.h"
 #include "sql/statements/definitions.h"
 #include "tsdb/catalog/table_role.h"
 
@@ -16,33 +16,90 @@ static void print_change(const char *table, const char *verb, const char *constr
     buf_put_u8(out, ' ');
 }
 
-static bool run_addition(struct restorer *r, const struct sql_constraint *k, const char *suffix)
+static void print_addition(struct restorer *r, const struct sql_constraint *k, struct buf *out)
 {
     static const struct sql_print_style style = {.pretty = true, .hides_schema = true};
-    struct buf text = {0};
     if (k->oid == 0) {
         struct sql_index index = sql_index_of(r->old_arena, k);
-        sql_index_print(r->old_arena, &index, NULL, style, &text);
+        sql_index_print(r->old_arena, &index, NULL, style, out);
     } else {
-        print_change(k->table->name, "ADD", k->name, &text);
-        sql_describe_constraint(r->old_arena, k, style, &text);
+        print_change(k->table->name, "ADD", k->name, out);
+        sql_describe_constraint(r->old_arena, k, style, out);
     }
+}
+
+static bool run_addition(struct restorer *r, const struct sql_constraint *k, const char *suffix)
+{
+    struct buf text = {0};
+    print_addition(r, k, &text);
     buf_printf(&text, "%s", suffix);
     return restore_run_text(r, &text);
+}
+
+/* Returns the live name of an old field, or "". */
+static const char *live_name(const struct restorer *r, const struct table *t, const char *name,
+                             const struct table *live)
+{
+    struct stored_index i;
+    return table_find_field(t, bytes_str(name), &i) &&
+                   field_map_find(r, t, table_field(t, i), live, &i)
+               ? table_field(live, i).name
+               : "";
+}
+
+static bool keeps_names(const struct restorer *r, const struct table *t, const struct constraint *k)
+{
+    const struct table *live = restore_counterpart(r, t);
+    bool keeps = live != NULL && strcmp(live->name, t->name) == 0;
+    for (size_t i = 0; keeps && i < constraint_listed_count(k); i++) {
+        keeps = strcmp(live_name(r, t, k->fields[i], live), k->fields[i]) == 0;
+    }
+    return keeps;
+}
+
+/* Whether the live table has the index under a name that the old one does not use. */
+static bool has_renamed_index(const struct restorer *r, const struct table *t,
+                              const struct constraint *old, const struct table *live)
+{
+    bool has = false;
+    for (size_t i = 0; !has && constraint_has_index(old) && i < live->declared.constraint_count;
+         i++) {
+        const struct constraint *k = &live->declared.constraints[i];
+        has = k->kind == old->kind && k->field_count == old->field_count &&
+              declarations_constraint_named(t, k->name) == NULL &&
+              (k->text == NULL || old->text == NULL ? k->text == old->text
+                                                    : strcmp(k->text, old->text) == 0);
+        for (size_t f = 0; has && f < k->field_count; f++) {
+            has = strcmp(live_name(r, t, old->fields[f], live), k->fields[f]) == 0;
+        }
+    }
+    return has;
 }
 
 static void add_constraint(struct restorer *r, const struct table *t,
                            const struct constraint *declared)
 {
     struct sql_error *error = &r->x->context->error;
-    const struct table *live = restore_find_live(r, t->name);
+    const struct table *live = restore_counterpart(r, t);
     if (sql_failed(r->x->context) || live == NULL ||
         declarations_constraint_named(live, declared->name) != NULL ||
-        (r->tree->backup == NULL && restore_is_same(r, t, live) &&
-         declarations_constraint(live, declared->id) != NULL)) {
+        (restore_is_same(r, t, live) && declarations_constraint(live, declared->id) != NULL) ||
+        has_renamed_index(r, t, declared, live)) {
         return;
     }
     const struct sql_constraint k = sql_constraint_of(r->source.catalog, t, declared);
+    const struct table *parent = catalog_relation(r->source.catalog, declared->parent_id);
+    if (!keeps_names(r, t, declared) ||
+        (parent != NULL &&
+         !keeps_names(r, parent, declarations_constraint(parent, declared->parent_key)))) {
+        struct buf text = {0};
+        print_addition(r, &k, &text);
+        RESTORE_WARN(r,
+                     "cannot restore constraint \"%s\", because a table or column in it is renamed "
+                     "or gone. It was: %s",
+                     k.name, sql_keep_buf(r->x->arena, &text));
+        return;
+    }
     if (!run_addition(r, &k, "") && sqlstate_is(error->state, SQLSTATE_FOREIGN_KEY_VIOLATION)) {
         RESTORE_WARN(r, "foreign key \"%s\" is restored as NOT VALID: %s", k.name, error->detail);
         *error = (struct sql_error){0};
@@ -91,7 +148,8 @@ static void add_references(struct restorer *r, const struct table *parent)
 void restore_constraints(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
-    if (sql_failed(c) || sql_execution_newest_catalog(r->x, false) == NULL) {
+    if (sql_failed(c) ||
+        (!restore_is_planning(r) && sql_execution_newest_catalog(r->x, false) == NULL)) {
         return;
     }
     for (unsigned round = 0; round < 2; round++) {
@@ -103,7 +161,7 @@ void restore_constraints(struct restorer *r)
         }
     }
     if (!restore_is_of_database(r) && !restore_is_copy(r)) {
-        add_references(r, restore_find_named(r, r->source.catalog));
+        add_references(r, r->named);
     }
 }
 

@@ -21,13 +21,13 @@ static const struct database *live_of(const struct restorer *r)
 }
 
 /* A collector may create the database at the same time. */
-static void create(struct restorer *r, void *is_created)
+static void create(struct restorer *r, void *unused)
 {
+    (void)unused;
     struct sql_context *c = r->x->context;
     if (live_of(r) != NULL) {
         return;
     }
-    *(bool *)is_created = true;
     if (strcmp(r->database, SQL_DEFAULT_DATABASE) == 0) {
         (void)sql_need_database(r->x, r->database);
         return;
@@ -67,17 +67,36 @@ static void print_history(struct restorer *r, const struct database *old,
     }
 }
 
-static void print_changes(struct restorer *r, bool is_created, const struct database *old,
+/* Later tables get the longer periods again. */
+static void plan_default_keep(struct restorer *r, const struct database *old,
+                              const struct database *live)
+{
+    struct history_policy merged = live->history;
+    bool is_longer = restore_is_longer(old->retention_ms, live->retention_ms);
+    if (merged.level_count > 0 && (restore_merge_levels(&merged, &old->history) || is_longer)) {
+        struct buf text = {0};
+        history_policy_print(&merged, is_longer ? old->retention_ms : live->retention_ms, &text);
+        r->default_keep = sql_keep_buf(r->x->arena, &text) + strlen("KEEP ");
+    }
+}
+
+static void set_default_keep(struct restorer *r, void *unused)
+{
+    (void)unused;
+    keep_set_default(r->x, r->database, r->default_keep);
+}
+
+static void print_changes(struct restorer *r, const struct database *old,
                           const struct database *live, struct buf *out)
 {
-    if (old->retention_ms != live->retention_ms &&
-        old->history.level_count + live->history.level_count == 0 &&
-        ((live->retention_ms == 0 && is_created) ||
-         restore_is_longer(old->retention_ms, live->retention_ms))) {
+    bool is_longer = restore_is_longer(old->retention_ms, live->retention_ms);
+    bool is_new = r->creates_database && old->retention_ms > 0 && old->history.level_count == 0;
+    if (live->history.level_count == 0 && (is_longer || is_new)) {
         begin_change(r, "SET RETENTIONS = ", out);
         sql_print_period(old->retention_ms, out);
         buf_put_u8(out, ';');
-    } else if (old->retention_ms != live->retention_ms && old->history.level_count == 0) {
+    } else if (!is_longer && old->retention_ms != live->retention_ms &&
+               old->history.level_count == 0) {
         struct buf period = {0};
         sql_print_period(old->retention_ms, &period);
         RESTORE_WARN(r, "database \"%s\" had a retention of %s, and keeps its present one",
@@ -100,13 +119,30 @@ static void set_missing(struct restorer *r, void *argument)
     }
 }
 
+void restore_plan_database(struct restorer *r)
+{
+    if (sql_failed(r->x->context) || !(r->creates_database || restore_is_of_database(r))) {
+        return;
+    }
+    const struct database *old = old_of(r);
+    const struct database *d = NULL;
+    for (size_t place = 0;
+         (d = policy_next_linked(r->source.catalog, bytes_str(old->name), &place)) != NULL;) {
+        RESTORE_WARN(
+            r, "a retention policy has its rows in the linked database \"%s\": restore that too",
+            d->name);
+    }
+    struct buf text = {0};
+    print_changes(r, old, live_of(r), &text);
+    r->database_changes = sql_keep_buf(r->x->arena, &text);
+    plan_default_keep(r, old, live_of(r));
+}
+
 bool restore_database(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
     const struct database *old = old_of(r);
-    bool is_created = false;
-    if (!restore_step(r, create, &is_created) || !(is_created || restore_is_of_database(r)) ||
-        sql_execution_newest_catalog(r->x, false) == NULL || live_of(r) == NULL) {
+    if (!restore_step(r, create, NULL) || r->database_changes == NULL) {
         return !sql_failed(c);
     }
     struct database_setting setting;
@@ -116,16 +152,10 @@ bool restore_database(struct restorer *r)
                    restore_tolerate(r, "setting", setting.name));
         }
     }
-    const struct database *d = NULL;
-    for (size_t place = 0;
-         (d = policy_next_linked(r->source.catalog, bytes_str(old->name), &place)) != NULL;) {
-        RESTORE_WARN(
-            r, "a retention policy has its rows in the linked database \"%s\": restore that too",
-            d->name);
-    }
     struct buf text = {0};
-    print_changes(r, is_created, old, live_of(r), &text);
-    return restore_run_text(r, &text);
+    buf_printf(&text, "%s", r->database_changes);
+    return restore_run_text(r, &text) &&
+           (r->default_keep == NULL || restore_step(r, set_default_keep, NULL));
 }
 
 /* Appends a blob for each rule of the old database (node/rules/rule_store.h). */

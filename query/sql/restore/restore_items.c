@@ -1,16 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Lists the relations that a RESTORE covers, and finds their live counterparts. */
-#include "sql/restore/restorer.h"
+#include "sql/restore/field_map.h"
 #include "sql/statements/definitions.h"
 #include "sql/tables/sql_dependents.h"
 #include "sql/transfer/export_state.h"
 #include "tsdb/catalog/history.h"
 #include "tsdb/catalog/table_role.h"
 
+/* The name may belong to one relation now, and to another in the source. A copy is that of the second, if the user has chosen the source or has no other name for it. */
 const struct table *restore_find_named(const struct restorer *r, const struct catalog *c)
 {
-    const struct table *t = catalog_named(c, r->old_database, r->tree->name.name);
-    return t == NULL && r->relation_id != 0 ? catalog_relation(c, r->relation_id) : t;
+    if (r->named != NULL && c == r->source.catalog) {
+        return r->named;
+    }
+    const struct restore_tree *tree = r->tree;
+    const struct table *namesake = catalog_named(c, r->old_database, tree->name.name);
+    if (r->lineage == 0 || r->is_foreign ||
+        (namesake != NULL && restore_is_copy(r) &&
+         (tree->checkpoint != 0 || tree->backup != NULL ||
+          restore_find_heir(r, namesake) == NULL))) {
+        return namesake;
+    }
+    const struct table *same = catalog_find_lineage(c, r->old_database, r->lineage);
+    return same != NULL ? same : namesake;
 }
 
 const struct table *restore_find_live(const struct restorer *r, const char *name)
@@ -27,12 +39,52 @@ const struct table *restore_need_live(const struct restorer *r, const char *name
     return t;
 }
 
-/* A backup may come from another cluster, which gives out the same ids. */
 bool restore_is_same(const struct restorer *r, const struct table *old, const struct table *live)
 {
-    return table_relation_id(old) == table_relation_id(live) &&
-           strcmp(old->database, live->database) == 0 &&
-           (r->tree->backup == NULL || strcmp(old->name, live->name) == 0);
+    return !r->is_foreign && table_relation_id(old) == table_relation_id(live);
+}
+
+const struct table *restore_find_heir(const struct restorer *r, const struct table *old)
+{
+    return r->is_foreign
+               ? NULL
+               : catalog_find_lineage(r->x->context->catalog, old->database, table_lineage(old));
+}
+
+/* A cluster that began as a copy of another has the same ids. They prove nothing, but can contradict a name. */
+const struct table *restore_find_rival(const struct restorer *r, const struct table *old,
+                                       const struct table *live)
+{
+    const struct table *t =
+        catalog_find_lineage(r->source.catalog, live->database, table_lineage(live));
+    return t != NULL && table_lineage(t) != table_lineage(old) &&
+                   (!r->is_foreign || field_map_may_descend(t, live))
+               ? t
+               : NULL;
+}
+
+const struct table *restore_counterpart(const struct restorer *r, const struct table *old)
+{
+    const struct restore_item *item = restore_item_of(r, table_relation_id(old));
+    if (item != NULL) {
+        return item->is_left_out ? NULL : restore_find_live(r, item->name);
+    }
+    const struct table *heir = restore_find_heir(r, old);
+    if (heir != NULL && strcmp(heir->database, r->database) == 0) {
+        return heir;
+    }
+    const struct table *live = restore_find_live(r, old->name);
+    return live != NULL && restore_find_rival(r, old, live) == NULL ? live : NULL;
+}
+
+void restore_leave_out(struct restorer *r, struct restore_item *item)
+{
+    const struct sql_error error = r->x->context->error;
+    item->is_left_out =
+        item->old != r->named && restore_tolerate(r, sql_relation_noun(item->old), item->name);
+    if (item->is_left_out && table_is_base_table(item->old) && r->omission.state[0] == 0) {
+        r->omission = error;
+    }
 }
 
 struct restore_item *restore_item_of(const struct restorer *r, uint64_t old_relation_id)
@@ -46,6 +98,13 @@ struct restore_item *restore_item_of(const struct restorer *r, uint64_t old_rela
     return NULL;
 }
 
+struct restore_item *restore_table_of(const struct restorer *r, const struct restore_item *view)
+{
+    const struct table *t =
+        catalog_table_of_id(r->source.catalog, view->old->declared.rollup.source_id);
+    return t != NULL ? restore_item_of(r, table_relation_id(t)) : NULL;
+}
+
 static void add_once(struct sql_arena *a, struct sql_list *relations, const struct table *t)
 {
     for (uint32_t i = 0; i < relations->count; i++) {
@@ -56,21 +115,37 @@ static void add_once(struct sql_arena *a, struct sql_list *relations, const stru
     sql_list_add(a, relations, (void *)(uintptr_t)t);
 }
 
-static const char *source_noun(const struct restorer *r)
-{
-    return r->tree->backup != NULL ? "backup" : "checkpoint";
-}
-
 static void list_database(struct restorer *r, struct sql_list *relations)
 {
     const struct catalog *c = r->source.catalog;
     if (!catalog_has_database(c, bytes_str(r->old_database))) {
         sql_fail(r->x->context, SQLSTATE_INVALID_CATALOG_NAME, "the %s has no database \"%s\"",
-                 source_noun(r), r->old_database);
+                 restore_source_noun(r), r->old_database);
     }
     struct table *t = NULL;
     for (size_t at = 0; (t = catalog_next(c, TABLES_RESTORED, r->old_database, &at)) != NULL;) {
         sql_list_add(r->old_arena, relations, t);
+    }
+}
+
+static void tell_of_names(struct restorer *r)
+{
+    const char *name = r->tree->name.name;
+    const struct table *namesake = catalog_named(r->source.catalog, r->old_database, name);
+    if (namesake == r->named) {
+        return;
+    }
+    RESTORE_NOTICE(r, "\"%s\" has the name \"%s\" in the %s", name, r->named->name,
+                   restore_source_noun(r));
+    const struct table *heir = namesake != NULL ? restore_find_heir(r, namesake) : NULL;
+    if (heir != NULL && r->tree->checkpoint == 0 && restore_precedes_change(r, namesake)) {
+        RESTORE_WARN(r,
+                     "the checkpoint was kept for the %s that had the name \"%s\", which is not "
+                     "restored: name it as \"%s\"",
+                     sql_relation_noun(heir), name, heir->name);
+    } else if (namesake != NULL && heir == NULL) {
+        RESTORE_WARN(r, "the dropped %s that had the name \"%s\" is not restored: use AS to get it",
+                     sql_relation_noun(namesake), name);
     }
 }
 
@@ -79,10 +154,12 @@ static void list_relation(struct restorer *r, struct sql_list *relations)
     const struct table *t = restore_find_named(r, r->source.catalog);
     if (t == NULL || !table_is_among(t, TABLES_RESTORED)) {
         sql_fail(r->x->context, SQLSTATE_UNDEFINED_TABLE,
-                 "the %s has no relation \"%s\" in database \"%s\"", source_noun(r),
+                 "the %s has no relation \"%s\" in database \"%s\"", restore_source_noun(r),
                  r->tree->name.name, r->old_database);
         return;
     }
+    r->named = t;
+    tell_of_names(r);
     const struct sql_named named = {sql_relation_kind_of(t), t, NULL};
     add_once(r->old_arena, relations, t);
     if (!sql_named_is(r->x->context, named, r->tree->kind) || restore_is_copy(r)) {
@@ -103,18 +180,22 @@ static void list_relation(struct restorer *r, struct sql_list *relations)
 /* A relation that was renamed since keeps its new name, unless the statement gives the old one. */
 static const char *choose_name(const struct restorer *r, const struct table *old)
 {
-    if (!restore_is_of_database(r) && old == restore_find_named(r, r->source.catalog)) {
+    if (old == r->named) {
         return restore_is_copy(r) ? r->tree->as.name : r->tree->name.name;
     }
-    const struct table *live = catalog_relation(r->x->context->catalog, table_relation_id(old));
-    return live != NULL && r->tree->as.name == NULL && restore_is_same(r, old, live) ? live->name
-                                                                                     : old->name;
+    const struct table *live = r->tree->as.name == NULL ? restore_find_heir(r, old) : NULL;
+    return live != NULL ? live->name : old->name;
 }
 
 static void add_item(struct restorer *r, const struct table *old, const char *name)
 {
     struct restore_item *item = sql_new(r->x->arena, 1, sizeof *item);
-    *item = (struct restore_item){.old = old, .name = name, .frozen_min = INT64_MAX};
+    *item = (struct restore_item){.old = old,
+                                  .name = name,
+                                  .first_time = INT64_MIN,
+                                  .expired_end = INT64_MIN,
+                                  .frozen_min = INT64_MAX,
+                                  .frozen = INT64_MIN};
     sql_list_add(r->x->arena, &r->items, item);
 }
 
@@ -141,7 +222,8 @@ bool restore_list_items(struct restorer *r)
 bool restore_includes(const struct restorer *r, uint64_t live_id)
 {
     for (uint32_t i = 0; i < r->items.count; i++) {
-        if (((const struct restore_item *)r->items.items[i])->live_id == live_id) {
+        const struct restore_item *item = r->items.items[i];
+        if (item->live_id == live_id && !item->is_left_out) {
             return true;
         }
     }

@@ -3,7 +3,6 @@
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/field_map.h"
 #include "sql/statements/definitions.h"
-#include "sql/statements/keep_clause.h"
 #include "sql/transaction/sql_relations.h"
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/table_edit.h"
@@ -11,15 +10,16 @@
 struct adaptation {
     struct restore_item *item;
     const struct table *old;
-    bool creates; /* this and the next are results of the last attempt */
-    size_t added_count;
 };
 
 /* The field is null in the live rows, so it has no NOT NULL. */
-static void add_field(struct table *t, struct table_field old)
+static void add_field(const struct restorer *r, struct table *t, const struct table *old_table,
+                      struct table_field old)
 {
     struct declared_field declared = *old.declared;
     restore_drop_sequence(&declared);
+    declared.lineage = restore_field_lineage(r, old_table, old);
+    declared.lineage.revival = restore_records_lineage(r) ? t->id << 32 | t->version : 0;
     declared.default_text = old.is_key ? NULL : declarations_keep_text(t, declared.default_text);
     declared.comment = declarations_keep_text(t, declared.comment);
     if (old.is_tag) {
@@ -34,7 +34,6 @@ static void add_field(struct table *t, struct table_field old)
     }
 }
 
-/* Adds the missing levels, and takes the longer retention of the others. */
 static void merge_levels(struct history_policy *p, const struct history_policy *old)
 {
     for (size_t i = 0, at = 0; i < old->level_count; i++) {
@@ -53,46 +52,38 @@ static void merge_levels(struct history_policy *p, const struct history_policy *
     }
 }
 
-static bool put_back_history(struct table *t, const struct field_map *map)
+bool restore_merge_levels(struct history_policy *p, const struct history_policy *old)
 {
-    struct history_policy merged = t->declared.history;
+    struct history_policy merged = *p;
     struct err e;
-    merge_levels(&merged, &map->old->declared.history);
-    if (history_policy_has_same_levels(&merged, &t->declared.history) ||
-        history_policy_check(&merged, &e) != ERR_OK) {
+    merge_levels(&merged, old);
+    if (history_policy_has_same_levels(&merged, p) || history_policy_check(&merged, &e) != ERR_OK) {
         return false;
     }
-    for (size_t i = 1; i < map->old->column_count && !table_has_history(t); i++) {
-        if (map->columns[i].place != FIELD_MISSING) {
-            t->columns[map->columns[i].place].declared.lacks_history =
-                map->old->columns[i].declared.lacks_history;
-        }
-    }
-    merged.is_own = map->old->declared.history.is_own;
-    t->declared.history = merged;
+    *p = merged;
     return true;
 }
 
-/* KEEP without levels sets a database's default before it commits, so the kept checkpoint may
- * already have the shorter default, and the earlier one is unknown. */
-static void tell_of_default(struct restorer *r, const struct table *old, const struct table *live)
+/* A column gets history if either table has it. A KEEP of the table's own stays so, but DROP HISTORY is undone. */
+static bool put_back_history(struct table *t, const struct field_map *map)
 {
-    const struct database *then =
-        catalog_find_database(r->source.catalog, bytes_str(old->database));
-    const struct database *now =
-        catalog_find_database(r->x->context->catalog, bytes_str(live->database));
-    if (!restore_is_of_database(r) || r->has_told_of_default || then == NULL || now == NULL ||
-        now->history.level_count > 0 || now->retention_ms != live->retention_ms ||
-        then->retention_ms != now->retention_ms) {
-        return;
+    const struct history_policy *old = &map->old->declared.history;
+    struct history_policy *p = &t->declared.history;
+    bool had_history = table_has_history(t);
+    bool is_changed = restore_merge_levels(p, old);
+    bool undoes_drop = is_changed && !had_history && map->is_traced;
+    is_changed |= old->is_own && !p->is_own;
+    p->is_own = old->is_own || (p->is_own && !undoes_drop);
+    for (size_t i = 1; i < map->old->column_count && old->level_count > 0; i++) {
+        if (map->columns[i].place != FIELD_MISSING) {
+            struct declared_field *f = &t->columns[map->columns[i].place].declared;
+            bool lacks =
+                map->old->columns[i].declared.lacks_history && (f->lacks_history || !had_history);
+            is_changed |= lacks != f->lacks_history;
+            f->lacks_history = lacks;
+        }
     }
-    struct buf period = {0};
-    sql_print_period(now->retention_ms, &period);
-    RESTORE_WARN(r,
-                 "later tables of database \"%s\" still get a retention of %s: change that with "
-                 "ALTER DATABASE ... SET RETENTIONS",
-                 now->name, sql_keep_buf(r->x->arena, &period));
-    r->has_told_of_default = true;
+    return is_changed;
 }
 
 static bool put_back_retention(struct restorer *r, struct restore_item *item, struct table *t)
@@ -102,7 +93,6 @@ static bool put_back_retention(struct restorer *r, struct restore_item *item, st
     bool starts_later = t->retention_ms > 0 && old->retention_start_ms > t->retention_start_ms &&
                         old->retention_start_ms > sql_now_ms(r->x->context);
     if (is_longer) {
-        tell_of_default(r, old, t);
         item->cutoff_ms = t->time_floor > INT64_MIN ? table_time_ms(t, t->time_floor) : 0;
         t->retention_ms = old->retention_ms;
     }
@@ -142,14 +132,13 @@ static void adapt_table(struct restorer *r, struct adaptation *a, const struct t
         for (size_t i = 0; i < table_declared_count(a->old); i++) {
             struct table_field f = table_declared_field(a->old, (struct declared_index){i});
             if ((f.is_tag ? map.tags : map.columns)[f.place].place == FIELD_MISSING) {
-                add_field(t, f);
+                add_field(r, t, a->old, f);
             }
         }
-        a->added_count = map.missing_count;
         bool is_changed = is_first && put_back_retention(r, a->item, t);
         is_changed |= is_first && put_back_history(t, &map);
-        if (is_changed || a->added_count > 0) {
-            keep_tell_of_omissions(r->x, sql_relation_put(r->x, live, t, NULL), live);
+        if (is_changed || map.missing_count > 0) {
+            (void)restore_put(r, live, t);
         } else {
             table_unref(t);
         }
@@ -159,7 +148,11 @@ static void adapt_table(struct restorer *r, struct adaptation *a, const struct t
 
 static void adapt_view(struct restorer *r, const struct table *old, const struct table *live)
 {
-    if (restore_keeps_longer(old, live)) {
+    if (restore_keeps_longer(old, live) && restore_is_planning(r)) {
+        struct table *t = table_copy(live);
+        t->retention_ms = old->retention_ms;
+        (void)restore_put(r, live, t);
+    } else if (restore_keeps_longer(old, live)) {
         struct buf text = {0};
         buf_printf(&text, "ALTER MATERIALIZED VIEW ");
         sql_quote_name(bytes_str(live->name), &text);
@@ -167,20 +160,15 @@ static void adapt_view(struct restorer *r, const struct table *old, const struct
         sql_print_period(old->retention_ms, &text);
         restore_execute(r, sql_keep_buf(r->x->arena, &text));
     }
-    if (!table_is_rollup(old) && strcmp(old->declared.query, live->declared.query) != 0) {
-        RESTORE_WARN(r,
-                     "view \"%s\" has another query now, and keeps it: use AS to get the old one",
-                     live->name);
-    }
 }
 
 static void adapt(struct restorer *r, void *adaptation)
 {
     struct adaptation *a = adaptation;
     const struct table *live = restore_find_live(r, a->item->name);
-    a->creates = live == NULL && a->old == a->item->old;
-    a->added_count = 0;
-    if (a->creates) {
+    const struct table *rival =
+        live != NULL && r->tree->as.name == NULL ? restore_find_rival(r, a->old, live) : NULL;
+    if (live == NULL && a->old == a->item->old) {
         restore_create(r, a->item);
     } else if (live == NULL) {
         (void)restore_need_live(r, a->item->name);
@@ -188,6 +176,11 @@ static void adapt(struct restorer *r, void *adaptation)
                table_is_rollup(live) != table_is_rollup(a->old)) {
         sql_fail(r->x->context, SQLSTATE_DUPLICATE_TABLE, "the name \"%s\" belongs to a %s now",
                  live->name, sql_relation_noun(live));
+        sql_hint(r->x->context, RESTORE_HINT_AS);
+    } else if (rival != NULL) {
+        sql_fail(r->x->context, SQLSTATE_DUPLICATE_TABLE,
+                 "the name \"%s\" now belongs to the %s that was \"%s\"", live->name,
+                 sql_relation_noun(live), rival->name);
         sql_hint(r->x->context, RESTORE_HINT_AS);
     } else if (table_is_view(live)) {
         adapt_view(r, a->old, live);
@@ -199,17 +192,10 @@ static void adapt(struct restorer *r, void *adaptation)
 bool restore_add_fields(struct restorer *r, struct restore_item *item, const struct table *old)
 {
     struct adaptation a = {.item = item, .old = old};
-    if (!restore_step(r, adapt, &a)) {
-        return false;
+    if (restore_is_planning(r)) {
+        adapt(r, &a);
     }
-    item->is_created |= a.creates;
-    if (a.added_count > 0) {
-        RESTORE_WARN(r,
-                     "\"%s\" gets %zu column%s back, with nulls in its live rows: use AS for the "
-                     "old values of those rows",
-                     item->name, a.added_count, a.added_count == 1 ? "" : "s");
-    }
-    return true;
+    return restore_step(r, adapt, &a);
 }
 
 static void pass_counter(struct restorer *r, const struct table *old, const struct table *live)
@@ -217,21 +203,6 @@ static void pass_counter(struct restorer *r, const struct table *old, const stru
     if (old != NULL && live != NULL && table_is_sequence(live) && !sql_failed(r->x->context)) {
         struct counter counter = sql_sequence_get(NULL, r->source.view, old);
         (void)(counter.is_used && import_sequence_pass(r->x, live, counter.value));
-    }
-}
-
-static void tell_of_retention(struct restorer *r, const struct restore_item *item,
-                              const struct table *live)
-{
-    if (restore_keeps_longer(live, item->old) && !restore_is_same(r, item->old, live)) {
-        struct buf period = {0};
-        sql_print_period(item->old->retention_ms, &period);
-        RESTORE_WARN(r, "\"%s\" had a retention of %s, and keeps its longer one", live->name,
-                     sql_keep_buf(r->x->arena, &period));
-    } else if (item->is_created && live->retention_start_ms > item->old->retention_start_ms &&
-               live->retention_ms > 0) {
-        RESTORE_NOTICE(r, "the retention of \"%s\" starts at %s", live->name,
-                       restore_time_text(r, live->retention_start_ms * 1000));
     }
 }
 
@@ -244,21 +215,16 @@ static void settle(struct restorer *r, void *argument)
         return;
     }
     item->live_id = live->id;
-    if (table_is_history(live)) {
-        item->is_created = live->id >= r->first_new_id;
-        return;
-    }
     pass_counter(r, item->old, live);
-    for (struct stored_index i = {0}, k; i.in_storage < table_field_count(live); i.in_storage++) {
-        struct table_field f = table_field(live, i);
-        if (f.declared->sequence_id != 0 && table_find_field(item->old, bytes_str(f.name), &k)) {
-            pass_counter(r,
-                         catalog_relation(r->source.catalog,
-                                          table_field(item->old, k).declared->sequence_id),
-                         catalog_relation(r->x->context->catalog, f.declared->sequence_id));
+    for (struct stored_index i = {0}, k; i.in_storage < table_field_count(item->old);
+         i.in_storage++) {
+        struct table_field f = table_field(item->old, i);
+        if (f.declared->sequence_id != 0 && field_map_find(r, item->old, f, live, &k)) {
+            pass_counter(r, catalog_relation(r->source.catalog, f.declared->sequence_id),
+                         catalog_relation(r->x->context->catalog,
+                                          table_field(live, k).declared->sequence_id));
         }
     }
-    tell_of_retention(r, item, live);
 }
 
 bool restore_define(struct restorer *r, struct restore_item *item)

@@ -6,7 +6,6 @@
 #include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/table_statistics.h"
-#include "tsdb/rollup/rollup_hooks.h"
 
 enum {
     BATCH_MEMORY_SIZE = 4 * LIMIT_MIB, /* the decoded old and live rows, and the request */
@@ -18,6 +17,7 @@ struct row_copy {
     struct restore_item *item;
     const struct table *old;
     struct row_matcher matcher;
+    struct row_matcher earlier[2]; /* for the first and the previous source, in a dry run */
     struct buf
         tags; /* of the current run: for each old tag, 0 for null or 1 and its text as a blob */
     bool is_written; /* the last attempt has reached its commit */
@@ -29,14 +29,17 @@ static bool follow_table(struct restorer *r, struct row_copy *k, const struct ts
 {
     struct field_map *map = &k->matcher.map;
     struct sql_context *c = r->x->context;
-    sql_relation_use_catalog(r->x, catalog_ref(v->version->catalog));
-    const struct table *live = restore_need_live(r, k->item->name);
-    if (live == NULL || live == map->live) {
-        return live != NULL;
+    const struct table *live = catalog_table_of_id(v->version->catalog, k->item->live_id);
+    if (live == NULL) {
+        r->must_restart = true;
+        return sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
+                        "\"%s\" was dropped or rewritten meanwhile", k->item->name);
     }
-    bool is_outdated = map->live != NULL &&
-                       (live->id != map->live->id ||
-                        (live->version != map->live->version && k->matcher.bag.left_count > 0));
+    if (live == map->live) {
+        return true;
+    }
+    bool is_outdated =
+        map->live != NULL && live->version != map->live->version && k->matcher.bag.left_count > 0;
     field_map_deinit(map);
     if (field_map_init(map, r, k->old, live) && (is_outdated || map->missing_count > 0)) {
         r->must_restart = true;
@@ -63,6 +66,45 @@ static bool check_times(struct sql_context *c, const struct row_matcher *m)
         }
     }
     return true;
+}
+
+static bool judge_batch(struct restorer *r, struct row_copy *k, const struct tsdb_view *v)
+{
+    struct row_matcher *m = &k->matcher;
+    bool is_first = m->map.live == NULL;
+    if (!follow_table(r, k, v) || (is_first && !row_matcher_prepare(m, k->source, v)) ||
+        !check_times(r->x->context, m) || !row_matcher_judge(m, v)) {
+        return false;
+    }
+    for (size_t row = 0; k->item->first_time > INT64_MIN && row < m->old.rows.count; row++) {
+        if (m->verdicts.data[row] == ROW_MISSING &&
+            m->old.rows.times[row] * m->map.columns[0].factor < k->item->first_time) {
+            m->verdicts.data[row] = ROW_EXPIRED;
+        }
+    }
+    return true;
+}
+
+/* The rows of a later checkpoint would meet those that the earlier ones have restored. */
+static bool predict_batch(struct restorer *r, struct row_copy *k)
+{
+    const struct restore_source *sources[] = {&r->source, k->source->previous};
+    k->matcher.skips_keys = k->item->is_created;
+    row_matcher_begin_batch(&k->matcher);
+    bool is_later = judge_batch(r, k, restore_plan_view(r)) && k->source != &r->source;
+    for (size_t i = 0; is_later && i < SQL_COUNT(sources); i++) {
+        const struct restore_source *s = sources[i];
+        const struct table *t = catalog_relation(s->catalog, table_relation_id(k->old));
+        struct row_matcher *m = &k->earlier[i];
+        m->restorer = r;
+        m->bag.context = r->x->context;
+        if (t != NULL && !sql_failed(r->x->context) &&
+            (m->map.live != NULL || field_map_init_partly(&m->map, r, k->old, t))) {
+            row_matcher_subtract(&k->matcher, m, s->view,
+                                 i == 0 ? INT64_MAX : table_floor_at(t, s->next_ms));
+        }
+    }
+    return !sql_failed(r->x->context);
 }
 
 /* --- writing. The targets are the old columns and then the old tags, without hidden ones. --- */
@@ -144,18 +186,11 @@ static void write_missing(struct sql_execution *x, struct row_copy *k, const str
     struct row_matcher *m = &k->matcher;
     const struct sql_targets targets = targets_of(x->arena, &m->map);
     struct sql_row_writer *w = sql_row_writer_open(x->context, x->transaction, &targets);
-    int64_t cutoff = m->map.live->retention_ms > 0
-                         ? rollup_floor_at(v->version, m->map.live, sql_now_ms(x->context))
-                         : INT64_MIN;
     for (size_t i = 0; i < m->old.run_count && !sql_failed(x->context); i++) {
         const struct row_run *run = &m->old.runs[i];
         print_tags(x->context, k, v, row_batches_tags(&m->old, run));
         for (size_t row = run->first; row < run->end && !sql_failed(x->context); row++) {
-            uint8_t *verdict = &m->verdicts.data[row];
-            if (*verdict == ROW_MISSING &&
-                m->old.rows.times[row] * m->map.columns[0].factor < cutoff) {
-                *verdict = ROW_EXPIRED;
-            } else if (*verdict == ROW_MISSING) {
+            if (m->verdicts.data[row] == ROW_MISSING) {
                 put_row(k, w, row);
             }
         }
@@ -174,9 +209,8 @@ static void write_batch(struct restorer *r, void *copy)
     if (v == NULL) {
         return;
     }
-    bool is_first = k->matcher.map.live == NULL;
-    if (follow_table(r, k, v) && (!is_first || row_matcher_prepare(&k->matcher, k->source, v)) &&
-        check_times(x->context, &k->matcher) && row_matcher_judge(&k->matcher, v)) {
+    sql_relation_use_catalog(x, catalog_ref(v->version->catalog));
+    if (judge_batch(r, k, v)) {
         if (table_traits(k->matcher.map.live)->replaces_duplicates) {
             sql_transaction_fix_snapshot(x->transaction);
         }
@@ -213,20 +247,6 @@ static bool commit_batch(struct restorer *r, struct row_copy *k)
     return true;
 }
 
-/* The views that are restored too get their buckets from the source, so they lose nothing. For
- * the others, only the unfreezing shows whether they count the rows. */
-static void hold_view_warnings(const struct restorer *r, struct restore_item *item,
-                               struct write_losses *losses)
-{
-    struct write_loss *frozen = &losses->of[WRITE_LOSS_FROZEN_ROWS];
-    if (frozen->count > 0 && !restore_includes(r, frozen->table_id)) {
-        frozen->count += item->uncounted.count;
-        item->uncounted = *frozen;
-    }
-    *frozen = (struct write_loss){0};
-    losses->of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
-}
-
 static void count_batch(struct restorer *r, struct row_copy *k)
 {
     struct write_losses *losses = &r->x->transaction->losses;
@@ -236,13 +256,19 @@ static void count_batch(struct restorer *r, struct row_copy *k)
     }
     uint64_t dropped = losses->of[WRITE_LOSS_EXPIRED_ROWS].count;
     losses->of[WRITE_LOSS_EXPIRED_ROWS] = (struct write_loss){0};
-    hold_view_warnings(r, k->item, losses);
+    /* The comparison of buckets tells more exactly what the views lack. */
+    losses->of[WRITE_LOSS_FROZEN_ROWS] = losses->of[WRITE_LOSS_FOLLOWED] = (struct write_loss){0};
+    uint64_t present = counts[ROW_PRESENT] + counts[ROW_DIFFERING];
+    k->item->has_overdue_rows |= dropped > 0;
     k->item->restored_count += counts[ROW_MISSING] - dropped;
-    k->item->expired_count += counts[ROW_EXPIRED] + dropped;
-    k->item->displaced_count += counts[ROW_DISPLACED];
-    k->item->present_count += k->source == &r->source ? counts[ROW_PRESENT] : 0;
-    k->matcher.skips_keys = counts[ROW_PRESENT] + counts[ROW_DISPLACED] == 0;
-    if (counts[ROW_MISSING] > 0) {
+    k->item->counts.expired += counts[ROW_EXPIRED] + dropped;
+    k->item->counts.displaced += counts[ROW_DISPLACED];
+    if (k->source == &r->source) {
+        k->item->counts.present += present;
+        k->item->counts.differing += counts[ROW_DIFFERING];
+    }
+    k->matcher.skips_keys = present + counts[ROW_DISPLACED] == 0;
+    if (counts[ROW_MISSING] > 0 && !restore_is_planning(r)) {
         copy_pace_leave_room(&r->pace, r->x);
     }
 }
@@ -266,25 +292,45 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     uint64_t done = 0;
     struct err e;
     sql_transaction_warn_of_losses(r->x->transaction);
-    sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB);
     row_batches_init(b, s->view, old, last);
     copy_pace_to_live(&r->pace, r->x, r->database, old);
     b->series_max = copy_pace_series_max(&r->pace, b->series_max);
     while (!b->is_done && restore_source_continue(s) &&
            (row_batches_next(b, &e) == ERR_OK || restore_source_fail(s, &e))) {
-        if (b->rows.count > 0 && commit_batch(r, &k)) {
+        if (b->rows.count > 0 && (restore_is_planning(r) ? predict_batch : commit_batch)(r, &k)) {
             count_batch(r, &k);
             done += b->rows.count;
             restore_report_progress(r, item->name, "rows", done, total);
         }
     }
     row_batches_deinit(b);
-    row_bag_deinit(&k.matcher.bag);
-    field_map_deinit(&k.matcher.map);
-    buf_deinit(&k.matcher.verdicts);
-    buf_deinit(&k.matcher.scratch);
+    row_matcher_end(&k.matcher);
+    for (size_t i = 0; i < SQL_COUNT(k.earlier); i++) {
+        row_matcher_end(&k.earlier[i]);
+    }
+    item->counts.doubtful += k.matcher.doubtful_count;
+    item->counts.updated += k.matcher.updated_count;
     buf_deinit(&k.tags);
     sql_account(c, BATCH_MEMORY_SIZE, 0);
-    sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB_COPIES);
+    if (!restore_is_planning(r)) {
+        sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB_COPIES);
+    }
     return !sql_failed(c);
+}
+
+bool restore_has_rows(const struct restorer *r, const struct tsdb_view *v, const struct table *t,
+                      int64_t end)
+{
+    if (end <= t->time_floor) {
+        return false;
+    }
+    struct row_batches b;
+    struct err e;
+    bool has = false;
+    row_batches_init(&b, v, t, end - 1);
+    while (!has && !b.is_done && sql_continue(r->x->context)) {
+        has = row_batches_next(&b, &e) != ERR_OK || b.rows.count > 0;
+    }
+    row_batches_deinit(&b);
+    return has;
 }

@@ -2,6 +2,8 @@
 /* Opens a kept checkpoint or a backup as a second state, and explains why one cannot be read. */
 #include <inttypes.h>
 
+#include "proto/tidemark/v1/admin.fields.h"
+#include "proto/wire_message.h"
 #include "sql/restore/restorer.h"
 #include "sql/restore/sql_backups.h"
 #include "sql/transfer/transfer.h"
@@ -44,6 +46,20 @@ static bool reserve(void *source, size_t size)
     return true;
 }
 
+static bool compare_clusters(struct restorer *r, uint64_t backup_cluster_id)
+{
+    const struct sql_backend *b = r->x->backend;
+    struct buf status = {0};
+    uint64_t id = 0;
+    struct err e;
+    (void)(b->cluster_status(b->self, &status, &e) == ERR_OK || sql_fail_with(r->x->context, &e));
+    (void)wire_read_one(buf_bytes(&status),
+                        wire_to_fixed64(PB_CLUSTER_STATUS_RESPONSE_CLUSTER_ID, &id));
+    buf_deinit(&status);
+    r->is_foreign = id != backup_cluster_id;
+    return !sql_failed(r->x->context);
+}
+
 static bool open_backup(struct restore_source *s, struct tsdb_excerpt *files)
 {
     struct sql_execution *x = s->restorer->x;
@@ -59,7 +75,7 @@ static bool open_backup(struct restore_source *s, struct tsdb_excerpt *files)
     }
     *files = s->backup->files;
     s->time_us = s->backup->time_ms * 1000;
-    return true;
+    return compare_clusters(s->restorer, s->backup->cluster_id);
 }
 
 static bool open_checkpoint(struct restore_source *s, struct tsdb_excerpt *files)
@@ -111,6 +127,7 @@ void restore_source_close(struct restore_source *s)
     if (s->reserved_size > 0) {
         (void)sql_pool_resize(s->restorer->x->context->settings->pool, s->reserved_size, 0);
     }
+    *s = (struct restore_source){.time_us = s->time_us};
 }
 
 bool restore_source_continue(const struct restore_source *s)

@@ -4,22 +4,9 @@
 
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/restorer.h"
-#include "sql/transaction/transaction_state.h"
 
 /* Cutoffs follow the voters' clocks, which may be ahead of the commit times. */
 enum { CLOCK_LEEWAY_MS = 60 * 1000 };
-
-/* Lets the other relations go on after an error of one that the statement does not name. */
-static void leave_out(struct restorer *r, struct restore_item *item)
-{
-    const struct sql_error error = r->x->context->error;
-    bool is_named =
-        !restore_is_of_database(r) && item->old == restore_find_named(r, r->source.catalog);
-    item->is_left_out = !is_named && restore_tolerate(r, sql_relation_noun(item->old), item->name);
-    if (item->is_left_out && table_is_base_table(item->old) && r->omission.state[0] == 0) {
-        r->omission = error;
-    }
-}
 
 static bool awaits_rows(const struct restore_item *item)
 {
@@ -56,9 +43,31 @@ static struct restore_item *next_table(const struct restorer *r)
 static void copy_tables(struct restorer *r)
 {
     for (struct restore_item *item; !sql_failed(r->x->context) && (item = next_table(r)) != NULL;) {
+        struct sql_list views = restore_find_short_views(r, item);
         item->has_rows_back = restore_rows(&r->source, item, item->old, INT64_MAX);
+        for (uint32_t i = 0; i < views.count && item->restored_count > 0; i++) {
+            RESTORE_WARN(r,
+                         "restored rows of \"%s\" may be stored but not counted in the frozen "
+                         "buckets of \"%s\", which the %s lacks",
+                         item->name, (const char *)views.items[i], restore_source_noun(r));
+        }
         if (!item->has_rows_back) {
-            leave_out(r, item);
+            restore_leave_out(r, item);
+        }
+    }
+}
+
+static void freeze_views(struct restorer *r)
+{
+    (void)(sql_failed(r->x->context) || restore_is_planning(r) ||
+           sql_execution_newest_catalog(r->x, false) != NULL);
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        struct restore_item *item = r->items.items[i];
+        if (awaits_rows(item) && !restore_is_planning(r)) {
+            sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB);
+        }
+        if (table_is_rollup(item->old) && !item->is_left_out && !restore_freeze(r, item)) {
+            restore_leave_out(r, item);
         }
     }
 }
@@ -69,8 +78,24 @@ static void copy_buckets(struct restorer *r, const struct restore_source *s)
         struct restore_item *item = r->items.items[i];
         const struct table *old = catalog_relation(s->catalog, table_relation_id(item->old));
         if (old != NULL && table_is_rollup(old) && !item->is_left_out &&
+            (s == &r->source || restore_keeps_longer(item->old, old)) &&
             !restore_buckets(s, item, old)) {
-            leave_out(r, item);
+            restore_leave_out(r, item);
+        }
+    }
+}
+
+/* Rows that have expired during a long copy live on in their buckets. */
+static void copy_overdue_buckets(struct restorer *r)
+{
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        struct restore_item *item = r->items.items[i];
+        const struct restore_item *table = restore_table_of(r, item);
+        if (table != NULL && table->has_overdue_rows && !item->is_left_out) {
+            uint64_t present = item->counts.present;
+            item->counts.differing = 0;
+            (void)(restore_freeze(r, item) && restore_buckets(&r->source, item, item->old));
+            item->counts.present = present;
         }
     }
 }
@@ -89,9 +114,8 @@ static void warn_of_hole(struct restorer *r, const struct restore_item *item, ui
     }
 }
 
-/* Copies the rows that may have expired between the checkpoint and 'next_ms'. */
-static void copy_expired(struct restorer *r, const struct restore_source *s, uint64_t seen_us,
-                         uint64_t next_ms)
+/* Copies the rows that may have expired between the checkpoint and the next. */
+static void copy_expired(struct restorer *r, const struct restore_source *s)
 {
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
         struct restore_item *item = r->items.items[i];
@@ -100,102 +124,152 @@ static void copy_expired(struct restorer *r, const struct restore_source *s, uin
             !restore_keeps_longer(item->old, t)) {
             continue;
         }
-        warn_of_hole(r, item, seen_us,
+        warn_of_hole(r, item, s->previous->time_us,
                      t->time_floor > INT64_MIN ? table_time_ms(t, t->time_floor) : 0);
-        int64_t end = table_floor_at(t, next_ms);
-        if (end > INT64_MIN &&
+        int64_t end = table_floor_at(t, s->next_ms);
+        if (restore_has_rows(r, s->view, t, end) &&
             !(restore_add_fields(r, item, t) && restore_rows(s, item, t, end - 1))) {
-            leave_out(r, item);
+            (void)restore_tolerate(
+                r, sql_printf(r->x->arena, "from checkpoint %" PRIu64 " the rows of", s->index),
+                item->name);
         }
     }
 }
 
+/* Only a dry run reads the previous source again. */
 static void copy_later_checkpoints(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
-    uint64_t seen_us = r->source.time_us;
-    bool reads = !sql_failed(c) && restore_precedes_shortening(r) && sql_kept_list(r->x, &r->kept);
+    struct restore_source sources[2] = {{0}};
+    const struct restore_source *previous = &r->source;
+    bool reads = !sql_failed(c) && r->tree->backup == NULL && restore_precedes_shortening(r) &&
+                 (restore_is_planning(r) || sql_kept_list(r->x, &r->kept));
     for (size_t i = 0; reads && i < r->kept.count && !sql_failed(c); i++) {
         const struct kept_checkpoint *k = &r->kept.items[i];
-        struct restore_source s = {0};
-        if (k->index > r->source.index && restore_source_open(r, k->index, &s)) {
-            copy_expired(r, &s, seen_us,
-                         i + 1 < r->kept.count ? k[1].time_us / 1000 + CLOCK_LEEWAY_MS
-                                               : sql_now_ms(c));
-            copy_buckets(r, &s);
-            seen_us = k->time_us;
+        struct restore_source *s = &sources[i % 2];
+        if (k->index > r->source.index && restore_source_open(r, k->index, s)) {
+            s->previous = previous;
+            s->next_ms =
+                i + 1 < r->kept.count ? k[1].time_us / 1000 + CLOCK_LEEWAY_MS : sql_now_ms(c);
+            copy_buckets(r, s);
+            copy_expired(r, s);
+            previous = s;
         }
-        restore_source_close(&s);
+        restore_source_close(restore_is_planning(r) ? &sources[(i + 1) % 2] : s);
     }
+    restore_source_close(&sources[0]);
+    restore_source_close(&sources[1]);
     for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
         const struct restore_item *item = r->items.items[i];
-        warn_of_hole(r, item, seen_us, item->cutoff_ms);
+        if (!item->is_left_out) {
+            warn_of_hole(r, item, previous->time_us, item->cutoff_ms);
+        }
     }
 }
 
-static void warn_of_skipped_rows(struct restorer *r, const struct restore_item *item)
+/* A copy has only its source. */
+static void tell_of_later_checkpoints(struct restorer *r)
 {
-    if (item->expired_count > 0) {
+    for (size_t i = 0; r->tree->backup == NULL && !sql_failed(r->x->context) && i < r->kept.count;
+         i++) {
+        const struct kept_checkpoint *k = &r->kept.items[i];
+        if (k->index > r->source.index && restore_precedes_shortening(r) &&
+            kept_causes_find(&k->causes, &(struct kept_cause){.kind = KEPT_LATER_ROWS}) != NULL) {
+            RESTORE_WARN(r,
+                         "the copy lacks the rows that arrived under the shorter retention: "
+                         "restore without AS, or also FROM CHECKPOINT %" PRIu64
+                         " and the later ones",
+                         k->index);
+            return;
+        }
+    }
+}
+
+/* --- the result --- */
+
+static void warn_of_counts(struct restorer *r, const struct restore_item *item)
+{
+    const struct restore_counts *n = &item->counts;
+    if (n->expired > 0) {
         RESTORE_WARN(r,
                      "%" PRIu64
-                     " rows of \"%s\" are older than its retention, and are not restored: "
-                     "extend the retention and repeat the statement, or use AS",
-                     item->expired_count, item->name);
+                     " rows of \"%s\" are older than its retention, and are not restored: extend "
+                     "the retention and repeat the statement, or use AS",
+                     n->expired, item->name);
     }
-    const struct table *live = restore_find_live(r, item->name);
-    if (item->present_count > 0 && table_is_base_table(item->old) && live != NULL &&
-        (!restore_is_same(r, item->old, live) || restore_precedes_truncation(r, item->old))) {
-        RESTORE_NOTICE(r,
-                       "%" PRIu64
-                       " old rows of \"%s\" have the key of a live row, which keeps its values: "
-                       "use AS with an unused name to see them",
-                       item->present_count, item->name);
+    if (n->differing > 0 && table_is_rollup(item->old)) {
+        RESTORE_WARN(r,
+                     "%" PRIu64 " frozen buckets of \"%s\" differ from the old ones, and may lack "
+                     "their rows: use AS with an unused name to see the old ones",
+                     n->differing, item->name);
+    } else if (n->differing > 0) {
+        RESTORE_WARN(r,
+                     "%" PRIu64 " old rows of \"%s\" have the key of a live row with differing "
+                     "values, which stays: use AS with an unused name to see them",
+                     n->differing, item->name);
     }
-    if (item->displaced_count > 0) {
+    if (n->displaced > 0) {
         RESTORE_WARN(r,
                      "%" PRIu64 " rows of \"%s\" are not restored, because other rows have their "
                      "unique values: use AS to see them",
-                     item->displaced_count, item->name);
+                     n->displaced, item->name);
+    }
+    if (n->doubtful > 0 && item->restored_count > 0) {
+        RESTORE_WARN(
+            r,
+            "\"%s\" has no key, and %" PRIu64
+            " %s. A row that was updated then has both versions: use AS to compare them",
+            item->name, n->doubtful,
+            table_has_row_ids(item->old)
+                ? "live rows that match no old one are taken for new rows"
+                : "restored rows have the series and time of a live row that matches no old one");
     }
 }
 
-/* The warning also follows an error, because a repeated statement finds those rows present. */
-static void settle_newer_views(struct restorer *r, struct restore_item *item)
+static void unfreeze_views(struct restorer *r)
 {
-    if (item->has_rows_back && !item->is_left_out && !sql_failed(r->x->context)) {
-        restore_unfreeze_newer_views(r, item);
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        const struct restore_item *item = r->items.items[i];
+        (void)(item->is_left_out || !table_is_rollup(item->old) || restore_unfreeze(r, item));
     }
-    if (item->uncounted.count > 0) {
-        r->x->transaction->losses.of[WRITE_LOSS_FROZEN_ROWS] = item->uncounted;
-        item->uncounted = (struct write_loss){0};
-        sql_transaction_warn_of_losses(r->x->transaction);
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        const struct restore_item *item = r->items.items[i];
+        if (item->has_rows_back) {
+            restore_unfreeze_newer_views(r, item);
+        }
+    }
+}
+
+static void define_relations(struct restorer *r)
+{
+    (void)restore_database(r);
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        struct restore_item *item = r->items.items[i];
+        item->has_rows_back = false;
+        item->counts = (struct restore_counts){0};
+        if (!item->is_left_out && !restore_define(r, item)) {
+            restore_leave_out(r, item);
+        }
     }
 }
 
 void restore_run_stages(struct restorer *r)
 {
-    struct sql_context *c = r->x->context;
-    (void)restore_database(r);
-    for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
-        struct restore_item *item = r->items.items[i];
-        item->has_rows_back = false;
-        item->present_count = item->expired_count = item->displaced_count = 0;
-        if (!item->is_left_out && !restore_define(r, item)) {
-            leave_out(r, item);
-        }
+    if (!restore_is_planning(r)) {
+        define_relations(r);
     }
-    copy_tables(r);
+    freeze_views(r);
     copy_buckets(r, &r->source);
-    copy_later_checkpoints(r);
-    for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
-        const struct restore_item *item = r->items.items[i];
-        warn_of_skipped_rows(r, item);
-        (void)(item->is_left_out || !table_is_rollup(item->old) || restore_unfreeze(r, item));
+    copy_tables(r);
+    copy_overdue_buckets(r);
+    (r->tree->as.name == NULL ? copy_later_checkpoints : tell_of_later_checkpoints)(r);
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        warn_of_counts(r, r->items.items[i]);
+    }
+    if (!restore_is_planning(r)) {
+        unfreeze_views(r);
     }
     restore_constraints(r);
     restore_rules(r);
-    for (uint32_t i = 0; i < r->items.count; i++) {
-        settle_newer_views(r, r->items.items[i]);
-    }
     restore_report_grants(r);
 }

@@ -9,6 +9,7 @@
 #include "sql/session/sql_transaction.h"
 #include "sql/transfer/import_state.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/catalog/table_role.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
 enum { RUNS_MAX = 5 };
@@ -53,11 +54,12 @@ static void *parse(struct sql_parser *p, enum sql_relation_kind kind)
                                         "nodelocal://1/PATH or s3://BUCKET/PREFIX.");
         }
     }
+    tree->is_dry_run = sql_accept(p, "dry run");
     if (!sql_failed(p->arena->context) && (sql_at(p, "from") || sql_at(p, "as"))) {
         sql_fail_at(p->arena->context, p->token.position, SQLSTATE_SYNTAX_ERROR,
                     "syntax error at or near \"%s\"", p->token.text);
         sql_hint(p->arena->context,
-                 "Write name [AS new] [FROM CHECKPOINT id | FROM BACKUP 'place'].");
+                 "Write name [AS new] [FROM CHECKPOINT id | FROM BACKUP 'place'] [DRY RUN].");
     }
     return tree;
 }
@@ -129,7 +131,10 @@ static bool resolve_names(struct restorer *r)
     if (database_is_temporary(r->database)) {
         return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "RESTORE cannot fill a temporary table");
     }
-    const struct table *live = restore_find_named(r, c->catalog);
+    const struct table *live = restore_is_of_database(r)
+                                   ? NULL
+                                   : catalog_named(c->catalog, r->old_database, tree->name.name);
+    r->lineage = live != NULL ? table_lineage(live) : 0;
     r->relation_id = live != NULL && tree->backup == NULL ? table_relation_id(live) : 0;
     return true;
 }
@@ -149,7 +154,6 @@ static bool prepare(struct restorer *r)
     if (!resolve_names(r)) {
         return false;
     }
-    r->first_new_id = catalog_table_id_next(x->context->catalog);
     uint64_t index = r->tree->backup == NULL ? restore_choose_checkpoint(r) : 0;
     return !sql_failed(x->context) && restore_source_open(r, index, &r->source);
 }
@@ -162,10 +166,15 @@ static void run_locked(struct restorer *r)
     struct sql_locks *locks = sql_transaction_locks(r->x->transaction);
     const struct lock lock = {
         .key = hash64(bytes_str(r->database)), .space = LOCK_SPACE_NAME, .mode = LOCK_EXCLUSIVE};
+    bool is_planned = false;
     for (unsigned run = 1;; run++) {
         r->must_restart = false;
         if (sql_locks_acquire_for_session(locks, c,
                                           &(struct lock_request){&lock, 1, LOCK_WAIT, NULL})) {
+            if (!is_planned) {
+                is_planned = restore_plan(r);
+                restore_plan_end(r);
+            }
             restore_run_stages(r);
             (void)sql_locks_release_for_session(locks, lock);
         }
@@ -175,6 +184,15 @@ static void run_locked(struct restorer *r)
         RESTORE_NOTICE(r, "comparing again: %s", c->error.message);
         c->error = (struct sql_error){0};
     }
+}
+
+static void run_dry(struct restorer *r)
+{
+    if (restore_plan(r)) {
+        restore_run_stages(r);
+    }
+    restore_plan_end(r);
+    RESTORE_NOTICE(r, "this is a dry run, and nothing has changed");
 }
 
 static bool go_on_waiting(void *restorer, unsigned wait_count)
@@ -194,7 +212,7 @@ static void report(struct restorer *r)
         import_add_hint(c, "What is restored stays, and a repeated RESTORE adds the rest.");
     } else if (!sql_failed(c) && r->omission.state[0] != 0) {
         c->error = r->omission;
-        import_add_hint(c, "The relations without a warning are restored.");
+        import_add_hint(c, "RESTORE DATABASE skips only the relations that its warnings name.");
     }
     for (uint32_t i = 0; i < r->items.count && !sql_failed(c); i++) {
         const struct restore_item *item = r->items.items[i];
@@ -202,7 +220,7 @@ static void report(struct restorer *r)
         const struct sql_datum row[] = {{.value.text = &name},
                                         {.value.integer = item->is_created},
                                         {.value.integer = (int64_t)item->restored_count},
-                                        {.value.integer = (int64_t)item->present_count}};
+                                        {.value.integer = (int64_t)item->counts.present}};
         if (!item->is_left_out) {
             sql_execution_add_row(r->x, row);
         }
@@ -223,7 +241,7 @@ static void run_restore(struct sql_execution *x)
         r.reported_ms = x->backend->monotonic_ms(x->backend->self);
         restore_describe_choice(&r);
         if (restore_list_items(&r)) {
-            run_locked(&r);
+            (r.tree->is_dry_run ? run_dry : run_locked)(&r);
         }
         report(&r);
         sql_arena_deinit(&arena);

@@ -9,7 +9,7 @@
 #include "sql/transfer/import_state.h"
 #include "tsdb/access/access.h"
 
-enum { ATTEMPTS_MAX = 20, PROGRESS_MS = 2000 };
+enum { ATTEMPTS_MAX = 20, PROGRESS_MS = 2000, LOAD_SIZE = 256 * LIMIT_KIB };
 
 static void attempt(struct restorer *r, restore_body *body, void *argument)
 {
@@ -44,6 +44,9 @@ bool restore_step(struct restorer *r, restore_body *body, void *argument)
     if (!restore_source_continue(&r->source) || !sql_execution_check_rights(x)) {
         return false;
     }
+    if (restore_is_planning(r)) {
+        return true;
+    }
     const struct sql_execution outer = *x;
     struct sql_settings settings = *x->context->settings;
     struct sql_context c;
@@ -55,10 +58,12 @@ bool restore_step(struct restorer *r, restore_body *body, void *argument)
     struct sql_arena arena = {.context = &c};
     x->context = &c;
     x->arena = &arena;
+    sql_session_demote_warnings(x->session, true); /* a dry run cannot give those of a step */
     unsigned attempts = 0;
     do {
         attempt(r, body, argument);
     } while (++attempts < ATTEMPTS_MAX && may_repeat(r));
+    sql_session_demote_warnings(x->session, false);
     *x = outer;
     x->context->error = c.error;
     x->context->error.position = 0;
@@ -116,9 +121,20 @@ static void change_buckets(struct restorer *r, void *step)
     (void)sql_transaction_change_buckets(r->x->transaction, r->x->context, s->view, &copy);
 }
 
-bool restore_commit_buckets(struct restorer *r, const struct table *view, struct bytes change)
+static void commit_load(const struct bucket_writer *w, struct bytes change)
 {
-    return restore_step(r, change_buckets, &(struct bucket_step){view, change});
+    (void)restore_step((struct restorer *)(uintptr_t)w->owner, change_buckets,
+                       &(struct bucket_step){w->view, change});
+}
+
+struct bucket_writer restore_bucket_writer(struct restorer *r, const struct table *view)
+{
+    return (struct bucket_writer){.x = r->x,
+                                  .view = view,
+                                  .commit = commit_load,
+                                  .owner = r,
+                                  .pace = restore_is_planning(r) ? NULL : &r->pace,
+                                  .change_size = LOAD_SIZE};
 }
 
 bool restore_change_buckets(struct restorer *r, const struct table *view,
@@ -126,7 +142,7 @@ bool restore_change_buckets(struct restorer *r, const struct table *view,
 {
     struct buf body = {0};
     sql_put_bucket_change(&body, view, change);
-    bool is_done = restore_commit_buckets(r, view, buf_bytes(&body));
+    bool is_done = restore_step(r, change_buckets, &(struct bucket_step){view, buf_bytes(&body)});
     buf_deinit(&body);
     return is_done;
 }
@@ -136,17 +152,26 @@ const struct table *restore_pin(struct restorer *r, const struct restore_item *i
 {
     const struct sql_backend *b = r->x->backend;
     struct err e;
-    if (b->pin(b->self, false, out, &e) != ERR_OK) {
+    if (restore_is_planning(r)) {
+        *out = restore_plan_view(r);
+    } else if (b->pin(b->self, false, out, &e) != ERR_OK) {
         sql_fail_with(r->x->context, &e);
         return NULL;
     }
     const struct table *live = catalog_table_of_id(sql_view_catalog(*out), item->live_id);
     if (live == NULL) {
-        b->unpin(b->self, *out);
+        restore_unpin(r, *out);
         sql_fail(r->x->context, SQLSTATE_SERIALIZATION_FAILURE,
                  "\"%s\" was dropped or rewritten meanwhile", item->name);
     }
     return live;
+}
+
+void restore_unpin(struct restorer *r, struct tsdb_view *v)
+{
+    if (!restore_is_planning(r)) {
+        r->x->backend->unpin(r->x->backend->self, v);
+    }
 }
 
 bool restore_tolerate(struct restorer *r, const char *noun, const char *name)
@@ -162,7 +187,8 @@ bool restore_tolerate(struct restorer *r, const char *noun, const char *name)
     struct sql_error *error = &r->x->context->error;
     for (size_t i = 0; i < SQL_COUNT(states); i++) {
         if (sqlstate_is(error->state, states[i])) {
-            RESTORE_WARN(r, "cannot restore %s \"%s\": %s", noun, name, error->message);
+            RESTORE_WARN(r, "cannot restore %s \"%s\": %s%s%s", noun, name, error->message,
+                         error->hint[0] != 0 ? ". " : "", error->hint);
             *error = (struct sql_error){0};
             return true;
         }

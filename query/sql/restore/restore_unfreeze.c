@@ -139,7 +139,7 @@ static int64_t unfreeze_if_newer(struct restorer *r, const struct tsdb_view *bef
     return frozen;
 }
 
-void restore_unfreeze_newer_views(struct restorer *r, struct restore_item *item)
+void restore_unfreeze_newer_views(struct restorer *r, const struct restore_item *item)
 {
     struct tsdb_view *v = NULL;
     const struct table *t = restore_pin(r, item, &v);
@@ -150,25 +150,15 @@ void restore_unfreeze_newer_views(struct restorer *r, struct restore_item *item)
      * equals its rows, but that proves nothing. */
     const struct table *levels[ROLLUP_LEVELS_MAX];
     int64_t frozen = INT64_MIN;
-    uint64_t frozen_id = 0;
     for (size_t i = history_levels_of(v->version->catalog, t, levels); i-- > 0;) {
         frozen = later(frozen, unfreeze_if_newer(r, v, levels[i], frozen));
-        if (frozen > t->time_floor && !restore_includes(r, levels[i]->id)) {
-            frozen_id = levels[i]->id;
-        }
     }
     const struct rollup_state *s = NULL;
     for (size_t at = 0; (s = rollups_next_of(v->version->rollups, t->id, &at)) != NULL;) {
         const struct table *view = catalog_table_of_id(v->version->catalog, s->id);
-        if (!table_is_history(view) && !restore_includes(r, s->id) &&
-            unfreeze_if_newer(r, v, view, INT64_MIN) > t->time_floor &&
-            frozen_id != item->uncounted.table_id) {
-            frozen_id = s->id;
+        if (!table_is_history(view)) {
+            (void)unfreeze_if_newer(r, v, view, INT64_MIN);
         }
     }
-    r->x->backend->unpin(r->x->backend->self, v);
-    item->uncounted.table_id = frozen_id;
-    if (frozen_id == 0) {
-        item->uncounted.count = 0;
-    }
+    restore_unpin(r, v);
 }

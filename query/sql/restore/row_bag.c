@@ -77,11 +77,3 @@ bool row_bag_take(struct row_bag *b, struct hash128 row)
     b->left_count--;
     return true;
 }
-
-void row_bag_refill(struct row_bag *b)
-{
-    for (size_t i = 0; i < b->slot_count; i++) {
-        b->left_count += b->slots[i].taken_count;
-        b->slots[i].taken_count = 0;
-    }
-}

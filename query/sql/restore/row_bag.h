@@ -21,7 +21,5 @@ void row_bag_clear(struct row_bag *b);
 bool row_bag_add(struct row_bag *b, struct hash128 row);
 /* Takes one such row out. False: none is left. */
 bool row_bag_take(struct row_bag *b, struct hash128 row);
-/* Puts all taken rows back. */
-void row_bag_refill(struct row_bag *b);
 
 #endif

@@ -20,8 +20,11 @@ static struct hash128 hash_row(struct row_matcher *m, const struct rows *rows, s
     buf_put_u8(&m->scratch, 0);
     for (size_t i = 1; i < m->map.old->column_count; i++) {
         const struct mapped_field *f = &m->map.columns[i];
+        if (!f->is_compared) {
+            continue;
+        }
         const struct rows_column *c = &rows->columns[(is_old ? i : f->place) - 1];
-        bool has_value = f->is_compared && !row_is_null(c, row);
+        bool has_value = !row_is_null(c, row);
         buf_put_u8(&m->scratch, has_value);
         if (has_value && value_is_long(f->to)) {
             key_put_long(&m->scratch, rows_string(rows, c->words[row]));
@@ -31,6 +34,46 @@ static struct hash128 hash_row(struct row_matcher *m, const struct rows *rows, s
         }
     }
     return hash128(buf_bytes(&m->scratch));
+}
+
+static bool has_same_tags(const struct field_map *map, struct bytes old, struct bytes live)
+{
+    for (size_t i = 0; i < map->old->tag_count && !table_has_row_ids(map->old); i++) {
+        const struct mapped_field *f = &map->tags[i];
+        struct bytes a = {0};
+        struct bytes b = {0};
+        if (f->place != FIELD_MISSING && value_is_long(f->from) == value_is_long(f->to) &&
+            (tags_find(old, map->old->tags[i].id, &a) !=
+                 tags_find(live, map->live->tags[f->place].id, &b) ||
+             !bytes_equal(a, b))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Compares an old row with the live row that has its key. */
+static bool has_same_values(const struct row_matcher *m, size_t row, const struct rows *live,
+                            size_t at)
+{
+    const struct rows *old = &m->old.rows;
+    bool is_same = true;
+    for (size_t i = 1; is_same && i < m->map.old->column_count; i++) {
+        const struct mapped_field *f = &m->map.columns[i];
+        if (f->place == FIELD_MISSING) {
+            continue;
+        }
+        const struct rows_column *a = &old->columns[i - 1];
+        const struct rows_column *b = &live->columns[f->place - 1];
+        if (row_is_null(a, row) || row_is_null(b, at)) {
+            is_same = row_is_null(a, row) == row_is_null(b, at);
+        } else if (value_is_long(f->to)) {
+            is_same = bytes_equal(rows_string(old, a->words[row]), rows_string(live, b->words[at]));
+        } else {
+            is_same = field_map_word(f, a->words[row]) == b->words[at];
+        }
+    }
+    return is_same;
 }
 
 static void add_live(struct row_matcher *m, const struct rows *rows, size_t row)
@@ -80,6 +123,11 @@ static const struct constraint *identity_of(const struct field_map *map)
     return found;
 }
 
+bool row_matcher_has_key(const struct field_map *map)
+{
+    return table_traits(map->live)->replaces_duplicates || identity_of(map) != NULL;
+}
+
 /* Appends a field of the key in its live form. False: it is null. */
 static bool put_key_field(struct row_matcher *m, struct table_field f, struct bytes series,
                           size_t row)
@@ -110,20 +158,23 @@ static bool put_key_field(struct row_matcher *m, struct table_field f, struct by
     return true;
 }
 
-static bool is_taken(struct row_matcher *m, struct key_lookup *lookup,
-                     const struct key_fields *fields, struct bytes series, size_t row)
+static struct found_row find_holder(struct row_matcher *m, struct key_lookup *lookup,
+                                    const struct key_fields *fields, struct bytes series,
+                                    size_t row)
 {
-    size_t count = 0;
+    struct found_row found = {0};
     struct err e;
     buf_reset(&m->scratch);
     for (size_t i = 0; i < fields->count; i++) {
         if (!put_key_field(m, table_field(m->map.live, fields->indexes[i]), series, row)) {
-            return false;
+            return found;
         }
     }
-    return key_lookup_count(lookup, buf_bytes(&m->scratch), 1, &count, &e) == ERR_OK
-               ? count > 0
-               : sql_fail_with(context_of(m), &e);
+    if (key_lookup_find(lookup, buf_bytes(&m->scratch), &found, &e) != ERR_OK) {
+        sql_fail_with(context_of(m), &e);
+        found.rows = NULL;
+    }
+    return found;
 }
 
 static bool is_interrupted(void *context)
@@ -143,9 +194,15 @@ static void match_key(struct row_matcher *m, const struct tsdb_view *v, const st
         const struct row_run *run = &m->old.runs[i];
         field_map_key(&m->map, row_batches_tags(&m->old, run), &series);
         for (size_t row = run->first; row < run->end && !sql_failed(c); row++) {
-            if (m->verdicts.data[row] == ROW_MISSING &&
-                is_taken(m, lookup, &fields, buf_bytes(&series), row)) {
-                m->verdicts.data[row] = (uint8_t)verdict;
+            if (m->verdicts.data[row] != ROW_MISSING) {
+                continue;
+            }
+            struct found_row live = find_holder(m, lookup, &fields, buf_bytes(&series), row);
+            if (live.rows != NULL) {
+                bool differs = verdict == ROW_PRESENT &&
+                               !(has_same_values(m, row, live.rows, live.at) &&
+                                 has_same_tags(&m->map, row_batches_tags(&m->old, run), live.tags));
+                m->verdicts.data[row] = (uint8_t)(differs ? ROW_DIFFERING : verdict);
             }
         }
     }
@@ -161,6 +218,7 @@ struct live_rows {
     struct rows rows;
     size_t at;
     bool is_done;
+    bool has_same_tags;
 };
 
 /* Skips the earlier rows, and returns whether the next has this time. */
@@ -188,6 +246,13 @@ static int64_t time_at(const struct row_matcher *m, size_t row)
     return m->old.rows.times[row] * m->map.columns[0].factor;
 }
 
+static void end_time(struct row_matcher *m)
+{
+    m->doubtful_count += m->bag.left_count > 0 ? m->bag_missing_count : 0;
+    m->bag_missing_count = 0;
+    row_bag_clear(&m->bag);
+}
+
 static void match_run(struct row_matcher *m, struct live_rows *l, const struct row_run *run,
                       bool by_values)
 {
@@ -197,13 +262,19 @@ static void match_run(struct row_matcher *m, struct live_rows *l, const struct r
         if (by_values && (m->bag_series_id != run->series_id || m->bag_time != time)) {
             m->bag_series_id = run->series_id;
             m->bag_time = time;
-            row_bag_clear(&m->bag);
+            end_time(m);
             while (!sql_failed(c) && seek(c, l, time)) {
                 add_live(m, &l->rows, l->at++);
             }
         }
-        if (by_values ? take_live(m, &m->old.rows, row) : seek(c, l, time)) {
+        if (by_values && take_live(m, &m->old.rows, row)) {
             m->verdicts.data[row] = ROW_PRESENT;
+        } else if (by_values) {
+            m->bag_missing_count++;
+        } else if (seek(c, l, time)) {
+            m->verdicts.data[row] = l->has_same_tags && has_same_values(m, row, &l->rows, l->at)
+                                        ? ROW_PRESENT
+                                        : ROW_DIFFERING;
         }
     }
 }
@@ -211,8 +282,8 @@ static void match_run(struct row_matcher *m, struct live_rows *l, const struct r
 static void match_times(struct row_matcher *m, const struct tsdb_view *v, bool by_values)
 {
     const struct table *t = m->map.live;
-    size_t count = by_values ? t->column_count - 1 : 0;
-    uint32_t *places = sql_new(m->restorer->x->arena, count + 1, sizeof *places);
+    size_t count = t->column_count - 1;
+    uint32_t *places = mem_array(count + 1, sizeof *places);
     for (uint32_t i = 0; i < count; i++) {
         places[i] = i + 1;
     }
@@ -231,6 +302,8 @@ static void match_times(struct row_matcher *m, const struct tsdb_view *v, bool b
         l.at = l.rows.count;
         l.is_done = s == NULL || time_at(m, run->end - 1) < t->time_floor;
         if (!l.is_done) {
+            l.has_same_tags =
+                has_same_tags(&m->map, row_batches_tags(&m->old, run), series_tags(s, v->index));
             row_merge_set_times(l.merge, time_at(m, run->first), time_at(m, run->end - 1));
             row_merge_begin(l.merge);
             view_add_sources(v, s, l.merge);
@@ -239,9 +312,28 @@ static void match_times(struct row_matcher *m, const struct tsdb_view *v, bool b
     }
     row_merge_close(l.merge);
     rows_deinit(&l.rows);
+    mem_free(places);
 }
 
 /* --- batches --- */
+
+/* An update preserves the row id. */
+static void count_updates(struct row_matcher *m, const struct restore_source *s,
+                          struct row_lookup *old, const struct rows *live)
+{
+    for (size_t row = 0; row < live->count; row++) {
+        struct found_row found;
+        struct err e;
+        if (row_lookup_find_id(old, live->times[row], &found, &e) != ERR_OK) {
+            (void)restore_source_fail(s, &e);
+            return;
+        }
+        if (found.rows != NULL && !hash128_equal(hash_row(m, found.rows, found.at, true),
+                                                 hash_row(m, live, row, false))) {
+            m->updated_count++;
+        }
+    }
+}
 
 bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
                          const struct tsdb_view *live)
@@ -253,30 +345,20 @@ bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
         return true;
     }
     row_bag_clear(&m->bag);
+    struct row_lookup *old = row_lookup_open(s->view, m->map.old, true);
     row_batches_init(&b, live, m->map.live, INT64_MAX);
     while (!b.is_done && sql_continue(c) &&
            (row_batches_next(&b, &e) == ERR_OK || sql_fail_with(c, &e))) {
         for (size_t row = 0; row < b.rows.count && !sql_failed(c); row++) {
             add_live(m, &b.rows, row);
         }
-    }
-    row_batches_deinit(&b);
-    row_batches_init(&b, s->view, m->map.old, INT64_MAX);
-    while (!b.is_done && m->bag.left_count > 0 && restore_source_continue(s) &&
-           (row_batches_next(&b, &e) == ERR_OK || restore_source_fail(s, &e))) {
-        for (size_t row = 0; row < b.rows.count; row++) {
-            (void)take_live(m, &b.rows, row);
+        if (restore_is_planning(m->restorer) && !m->map.is_foreign &&
+            m->map.old->id == m->map.live->id) {
+            count_updates(m, s, old, &b.rows);
         }
     }
     row_batches_deinit(&b);
-    if (m->bag.left_count > 0 && !sql_failed(c)) {
-        sql_fail(
-            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-            "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
-            m->map.live->name);
-        sql_hint(c, RESTORE_HINT_AS);
-    }
-    row_bag_refill(&m->bag);
+    row_lookup_close(old);
     return !sql_failed(c);
 }
 
@@ -311,4 +393,32 @@ bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live)
         }
     }
     return !sql_failed(context_of(m));
+}
+
+void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,
+                          const struct tsdb_view *v, int64_t end)
+{
+    earlier->old = m->old;
+    row_matcher_begin_batch(earlier);
+    (void)row_matcher_judge(earlier, v);
+    for (size_t row = 0; row < m->old.rows.count; row++) {
+        if (earlier->verdicts.data[row] != ROW_MISSING && m->old.rows.times[row] < end) {
+            m->verdicts.data[row] = ROW_PRESENT;
+        }
+    }
+}
+
+void row_matcher_end(struct row_matcher *m)
+{
+    if (m->map.live == NULL || row_matcher_has_key(&m->map)) {
+        m->doubtful_count = 0;
+    } else if (table_has_row_ids(m->map.live)) {
+        m->doubtful_count = m->bag.left_count;
+    } else {
+        end_time(m);
+    }
+    row_bag_deinit(&m->bag);
+    field_map_deinit(&m->map);
+    buf_deinit(&m->verdicts);
+    buf_deinit(&m->scratch);
 }

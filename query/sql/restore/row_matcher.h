@@ -7,6 +7,8 @@
  *   hypertable without a key       its series, time and values; each live row stands for one old row
  *   ordinary table without a key   its values; each live row stands for one old row
  *
+ * Without a key, an updated row looks like a missing one beside a new one. In a hypertable, a missing row is therefore doubtful if an unmatched live row has its series and time. In an ordinary table, each unmatched live row is.
+ *
  * Times and keys are compared again in each attempt of a transaction, whose commit fails if another
  * writer has taken one since. Values are compared once, because that uses up the live rows. */
 #ifndef TIDEMARK_SQL_RESTORE_ROW_MATCHER_H
@@ -16,7 +18,14 @@
 #include "sql/restore/row_bag.h"
 #include "tsdb/query/row_batches.h"
 
-enum row_verdict { ROW_MISSING, ROW_PRESENT, ROW_DISPLACED, ROW_EXPIRED, ROW_VERDICT_COUNT };
+enum row_verdict {
+    ROW_MISSING,
+    ROW_PRESENT,
+    ROW_DIFFERING,
+    ROW_DISPLACED,
+    ROW_EXPIRED,
+    ROW_VERDICT_COUNT
+};
 
 struct row_matcher {
     struct restorer *restorer;
@@ -30,15 +39,23 @@ struct row_matcher {
     struct row_bag bag;
     uint64_t bag_series_id;
     int64_t bag_time;
+    uint64_t bag_missing_count; /* the old rows of that series and time that it lacks */
+    uint64_t doubtful_count;
+    uint64_t updated_count; /* live rows with the row id of an old row, and other values */
     struct buf scratch;
 };
 
-/* For an ordinary table without a key: reads its live rows. Fails with 55000 if one of them is not
- * in the source, because it may be the new version of an old row. */
+bool row_matcher_has_key(const struct field_map *map);
+/* For an ordinary table without a key: reads its live rows. */
 bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
                          const struct tsdb_view *live);
 void row_matcher_begin_batch(struct row_matcher *m);
 /* The map must have the table of the view. */
 bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live);
+/* For a table with times: marks the missing rows as present that an earlier source has had before 'end'. The map of 'earlier' has that table as its live one. */
+void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,
+                          const struct tsdb_view *v, int64_t end);
+/* Completes the counts, and frees all but the old rows. */
+void row_matcher_end(struct row_matcher *m);
 
 #endif

@@ -10,6 +10,7 @@
 struct sql_backup {
     struct tsdb_excerpt files; /* without the callbacks */
     uint64_t time_ms;
+    uint64_t cluster_id;
     /* Returns the first failure of the object store, which readers of parts take for corruption. */
     enum err_code (*check)(const struct sql_backup *b, struct err *e);
     void (*close)(struct sql_backup *b);

@@ -153,6 +153,7 @@ struct sql_session {
     bool is_deadline_capped; /* 'deadline_ms' comes from max_statement_time */
     bool is_running;         /* the request is counted as running in backend.usage */
     bool ignores_interruptions;
+    bool demotes_warnings;
     atomic_bool cancelled;
     atomic_bool terminated;
 };

@@ -38,9 +38,15 @@ static void report(struct sql_session *s, const char *severity, const struct sql
     s->client.report(s->client.self, &r);
 }
 
+void sql_session_demote_warnings(struct sql_session *s, bool demotes)
+{
+    s->demotes_warnings = demotes;
+}
+
 void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
                         const char *format, ...)
 {
+    severity = s->demotes_warnings ? "NOTICE" : severity;
     const char *lowest = sql_variables_get(s->variables, "client_min_messages");
     if (strcmp(lowest, "error") == 0 ||
         (strcmp(lowest, "warning") == 0 && strcmp(severity, "WARNING") != 0)) {

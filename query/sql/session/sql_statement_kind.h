@@ -216,6 +216,8 @@ bool sql_fail_without_client(struct sql_context *c);
 /* Sends a message of severity "NOTICE" or "WARNING". */
 void sql_session_notice(struct sql_session *s, const char *severity, const char *state,
                         const char *format, ...) ERR_FORMAT(4, 5);
+/* While 'demotes' is set, a warning is sent as a notice. */
+void sql_session_demote_warnings(struct sql_session *s, bool demotes);
 /* The value of a session or cluster setting as SHOW prints it, valid until the next call. NULL if
  * there is no such setting. */
 const char *sql_session_setting(struct sql_session *s, const char *name);

@@ -278,7 +278,7 @@ static void rename_in_dependencies(struct table *view, struct sql_renaming r)
 void draft_rename_in_views(struct table_draft *d, const char *field, const char *name)
 {
     struct sql_execution *x = d->x;
-    const struct sql_renaming renaming = {d->before, field, name};
+    const struct sql_renaming renaming = {d->before, field, name, NULL};
     struct sql_normal_query own;
     if (field != NULL && table_is_view(d->before) &&
         sql_normal_query_renamed(x->arena, d->before, renaming, &own)) {

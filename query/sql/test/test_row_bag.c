@@ -17,8 +17,7 @@ TEST(row_bag, it_counts_equal_rows_until_its_memory_is_used_up)
     for (unsigned i = 0; i < 3; i++) {
         EXPECT(row_bag_take(&b, (struct hash128){.low = 1, .high = 5}) == (i < 2));
     }
-    row_bag_refill(&b);
-    EXPECT_UINT(b.left_count, count);
+    EXPECT_UINT(b.left_count, count - 2);
     row_bag_clear(&b);
     EXPECT(!row_bag_take(&b, (struct hash128){0}));
     row_bag_deinit(&b);

@@ -20,7 +20,7 @@ TEST(row_matcher, each_live_row_stands_for_one_equal_old_row)
     struct restore_fixture f;
     struct session_client *c = restore_fixture_open(&f, EQUAL_ROWS);
     PREPARE(c, "TRUNCATE t; INSERT INTO t VALUES ('epoch', 1), ('epoch', 0), ('epoch', 0)");
-    EXPECT_RUN(c, RESTORE_T, "t|f|2|2");
+    EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nt|f|2|2");
     EXPECT_RUN(c, "SELECT array_agg(v ORDER BY v) FROM t", "{0,0,1,1,NULL}");
     session_fixture_close(&f.session);
 }
@@ -36,7 +36,7 @@ TEST(row_matcher, a_row_that_is_written_after_the_comparison_stays)
     PREPARE(c, "TRUNCATE t");
     f.session.node.before_proposal = write_meanwhile;
     f.session.node.context = &other;
-    EXPECT_RUN(c, RESTORE_T, "t|f|1|1");
+    EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nt|f|1|1");
     EXPECT_RUN(c, "SELECT v FROM t ORDER BY ts", "9\n2");
     session_disconnect(&other);
     session_fixture_close(&f.session);
@@ -60,7 +60,7 @@ TEST(row_matcher, a_taken_unique_value_gives_a_warning)
         restore_fixture_open(&f, "CREATE TABLE t (id int PRIMARY KEY, u text UNIQUE); INSERT INTO "
                                  "t VALUES (1, 'a'), (2, NULL), (3, 'c')");
     PREPARE(c, "TRUNCATE t; INSERT INTO t VALUES (4, 'a'), (3, NULL)");
-    EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nt|f|1|1");
+    EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nWARNING 01000\nt|f|1|1");
     session_fixture_close(&f.session);
 }
 
@@ -71,8 +71,8 @@ TEST(row_matcher, a_taken_key_is_found_after_batches_without_one)
         restore_fixture_open(&f, "CREATE TABLE t (id int PRIMARY KEY, s text); INSERT INTO t "
                                  "SELECT i, repeat('x', 20000) FROM generate_series(1, 150) i");
     PREPARE(c, "TRUNCATE t; INSERT INTO t VALUES (150, 'new')");
-    EXPECT_RUN(c, RESTORE_T "; SELECT s FROM t WHERE id = 150", "t|f|149|1\nnew");
+    EXPECT_RUN(c, RESTORE_T "; SELECT s FROM t WHERE id = 150", "WARNING 01000\nt|f|149|1\nnew");
     PREPARE(c, "DELETE FROM t WHERE id < 150; ALTER TABLE t ADD CHECK (id < 150 OR s = 'new')");
-    EXPECT_RUN(c, RESTORE_T, "t|f|149|1");
+    EXPECT_RUN(c, RESTORE_T, "WARNING 01000\nt|f|149|1");
     session_fixture_close(&f.session);
 }

@@ -1,0 +1,277 @@
+# SPDX-License-Identifier: Apache-2.0
+"""RESTORE never guesses: restore_rule.py PROGRAMS [unittest options]
+
+Each restore() follows a dry run, which must predict its result and its warnings.
+"""
+
+import unittest
+
+from harness import SqlCluster
+from harness.upgrade_cluster import UpgradeCluster, released
+from restore_statement import FLAGS, HYPERTABLE, PROGRAMS, PURGE, Case
+
+METERS = ("CREATE TABLE t (ts timestamptz, v int, w int) TAGS (k text NOT NULL, g text)"
+          " PRIMARY TAGS (k)")
+KEEP = "ALTER TABLE t KEEP ROWS FOR 100y, 1h FOREVER"
+VIEW = ("CREATE MATERIALIZED VIEW hours AS SELECT time_bucket('1h', ts), k, sum(v) FROM t"
+        " GROUP BY 1, 2")
+PAIRS = ["CREATE TABLE t (id int PRIMARY KEY, a text, b text)",
+         "INSERT INTO t SELECT i, 'A', 'B' FROM generate_series(1, 20) i"]
+SWAP = [f"ALTER TABLE t RENAME {old} TO {new}" for old, new in ("ax", "ba", "xb")]
+REWRITE = "ALTER TABLE t ADD z int DEFAULT 1"
+
+
+def fill(series, minute=0):
+    """A row in each hour of three days."""
+    return (f"INSERT INTO t (ts, k, v, w) SELECT to_timestamp(i * 3600 + {minute * 60}),"
+            f" '{series}', 1, 2 FROM generate_series(0, 71) i")
+
+
+class RuleCase(Case):
+    def saved(self):
+        return f"TABLE t FROM BACKUP '{self.back_up()}'"
+
+    def refuses(self, state, rest, text):
+        before = self.sql("SHOW TABLES"), self.sql("SHOW CREATE TABLE t"), self.contents()
+        for suffix in (" DRY RUN", ""):
+            self.fails(state, f"RESTORE {rest}{suffix}", f"(?s){text}.* AS")
+        self.assertEqual(
+            (self.sql("SHOW TABLES"), self.sql("SHOW CREATE TABLE t"), self.contents()), before)
+
+    def counts(self, column="*", table="t", is_whole=True):
+        self.warnings.clear()
+        rows = self.sql(f"SELECT k, count({column}) FROM {table} WHERE ts > '-infinity' GROUP BY k")
+        self.assertEqual(not self.warnings, is_whole, self.warnings)
+        return dict(rows)
+
+    def backup_of_other_site(self, *statements):
+        path = f"{self.backups}/{self.database}-other"
+        with SqlCluster(PROGRAMS, 1, FLAGS) as other:
+            other.psql(f"CREATE DATABASE {self.database}")
+            for statement in statements:
+                other.psql(statement, 0, self.database)
+            other.run("--timeout=60s", "backup", path)
+        return f"TABLE t FROM BACKUP '{path}'"
+
+
+class Identity(RuleCase):
+    def test_a_table_gets_its_own_rows_under_the_name_of_another(self):
+        self.sql(*PAIRS, "CREATE TABLE u (LIKE t INCLUDING ALL)", "INSERT INTO u VALUES (99)")
+        backup = self.saved()
+        self.mistake("TRUNCATE u")
+        self.sql("ALTER TABLE t RENAME TO former", "ALTER TABLE u RENAME TO t")
+        self.assertEqual(self.restore(), {"t": (False, 1, 0)})
+        self.assertEqual(self.restore(backup), {"t": (False, 0, 1)})
+        self.assertEqual(self.restore("TABLE t AS copy"), {"copy": (True, 1, 0)})
+
+    def test_two_old_tables_do_not_become_one(self):
+        self.sql(*PAIRS, "CREATE TABLE u (LIKE t INCLUDING ALL)", "INSERT INTO u VALUES (99)")
+        self.mistake("ALTER TABLE t RENAME TO former; ALTER TABLE u RENAME TO t; DROP TABLE former")
+        self.refuses("42P07", f"DATABASE {self.database}", 'that was "u"')
+        self.assertEqual(self.restore("TABLE t AS former"), {"former": (True, 20, 0)})
+
+    def test_restored_and_renamed_relations_do_not_return_again(self):
+        self.sql(*PAIRS, "CREATE VIEW v AS TABLE t")
+        self.mistake("DROP TABLE t CASCADE")
+        self.restore()
+        self.sql("ALTER TABLE t RENAME TO u", "ALTER VIEW v RENAME TO w")
+        self.assertEqual(self.restore(f"DATABASE {self.database}"),
+                         {"u": (False, 0, 20), "w": (False, 0, 0)})
+
+    def test_columns_are_followed_through_renames_and_rewrites(self):
+        self.sql(*PAIRS, "CREATE VIEW v AS SELECT DISTINCT a FROM t", "CREATE INDEX i ON t (a)")
+        backup = self.saved()
+        self.sql("DELETE FROM t WHERE id > 5", "DROP VIEW v", "DROP INDEX i", *SWAP, REWRITE)
+        self.restart(0)
+        self.connect(0)
+        self.assertEqual(self.restore(backup)["t"], (False, 15, 5))
+        self.said("cannot restore constraint.*CREATE INDEX i")
+        self.assertEqual(self.sql("SELECT DISTINCT t.a, b, v.a FROM t, v"), [("B", "A", "A")])
+
+    def test_a_conversion_is_refused_before_anything_changes(self):
+        self.sql(METERS, fill("a"), VIEW)
+        backup, before = self.saved(), self.contents()
+        self.sql("ALTER TABLE t DROP v CASCADE", "ALTER TABLE t ALTER w TYPE int USING w * 1000")
+        self.refuses("42804", backup, "converted values")
+        self.refuses("42804", backup.replace("TABLE t", f"DATABASE {self.database}"), "converted")
+        self.restore(backup.replace("TABLE t", "TABLE t AS copy"))
+        self.assertEqual(self.contents("copy"), before)
+
+    def test_a_required_column_is_refused_before_anything_changes(self):
+        self.sql(*PAIRS)
+        backup = self.saved()
+        self.sql("TRUNCATE t", "ALTER TABLE t DROP a, ADD n int NOT NULL")
+        self.refuses("23502", backup, 'column "n"')
+
+
+class Rows(RuleCase):
+    def test_a_hypertable_without_a_key_gets_no_row_twice(self):
+        self.sql(HYPERTABLE, "INSERT INTO t SELECT to_timestamp(i), 'h', i, 'n'"
+                 " FROM generate_series(1, 50) i")
+        backup = self.saved()
+        self.mistake("DROP TABLE t")
+        self.restore()
+        self.sql("ALTER TABLE t DROP note")
+        for _ in range(2):
+            self.assertEqual(self.restore(backup), {"t": (False, 0, 50)})
+        self.sql("UPDATE t SET v = 0 WHERE v = 7")
+        self.assertEqual(self.restore(backup), {"t": (False, 1, 49)})
+        self.said("1 restored rows have the series and time of a live row")
+        self.mistake("UPDATE t SET v = -v")
+        self.refuses("55000", backup, "no key")
+
+    def test_an_ordinary_table_without_a_key_tells_new_rows_from_updated_ones(self):
+        self.sql("CREATE TABLE t AS SELECT generate_series(1, 50) AS n")
+        backup = self.saved()
+        self.sql("DELETE FROM t WHERE n > 40", "INSERT INTO t VALUES (99)")
+        self.assertEqual(self.restore(backup), {"t": (False, 10, 40)})
+        self.said("1 live rows that match no old one")
+        self.sql("UPDATE t SET n = 0 WHERE n = 7")
+        self.refuses("55000", backup, "no key")
+
+    def test_other_values_and_tags_are_counted(self):
+        self.sql(*PAIRS, "ALTER TABLE t RENAME TO o", METERS, fill("a"), fill("b"))
+        self.mistake("UPDATE o SET a = NULL; UPDATE t SET g = 'x' WHERE k = 'a'")
+        self.sql("INSERT INTO t (ts, k, v, w) VALUES ('epoch', 'b', 1, 3)")
+        self.restore(f"DATABASE {self.database}")
+        self.said('20 old rows of "o" .* differing.* AS')
+        self.said('73 old rows of "t" .* differing.* AS')
+
+    def test_two_sites_may_issue_the_same_id(self):
+        backup = self.backup_of_other_site(*PAIRS)
+        self.sql("CREATE TABLE t (id int PRIMARY KEY, b text, a text)",
+                 "INSERT INTO t VALUES (1, 'B', 'A'), (2, 'B', 'own')")
+        self.assertEqual(self.restore(backup), {"t": (False, 18, 2)})
+        self.said("1 old rows .* differing")
+
+    def test_a_dry_run_creates_no_database(self):
+        self.sql(METERS, KEEP, fill("a"), VIEW, PURGE.format(2))
+        path, before = self.back_up(), self.sql("SHOW DATABASES")
+        self.assertEqual(
+            self.sql(f"RESTORE DATABASE {self.database} AS x FROM BACKUP '{path}' DRY RUN"),
+            [("t", True, 24, 0), ("t@1h", True, 48, 0), ("hours", True, 48, 0)])
+        self.assertEqual(self.sql("SHOW DATABASES"), before)
+
+
+class History(RuleCase):
+    def setUp(self):
+        super().setUp()
+        self.sql(METERS, KEEP, fill("a"), VIEW, PURGE.format(2))
+
+    def test_live_rows_keep_their_history_and_views(self):
+        backup = self.saved()
+        for mistake in (["DROP TABLE t CASCADE", METERS, KEEP, VIEW],
+                        ["DROP TABLE t CASCADE", METERS, VIEW],
+                        ["ALTER TABLE t DROP HISTORY", "DROP MATERIALIZED VIEW hours", KEEP, VIEW]):
+            self.sql(*mistake, fill("b"))
+            self.restore(backup)
+            self.assertEqual(self.counts(), {"a": 72, "b": 72})
+            self.assertEqual(self.value("SELECT sum(sum) FROM hours"), 144)
+
+    def test_the_history_of_another_site_is_added(self):
+        self.restore(self.backup_of_other_site(METERS, KEEP, fill("b"), PURGE.format(3)))
+        self.assertEqual(self.counts(), {"a": 72, "b": 72})
+
+    def test_an_older_backup_and_then_a_newer_one(self):
+        older = self.saved()
+        self.sql("DELETE FROM t WHERE k = 'a'", fill("b") + " WHERE i >= 48", PURGE.format(3))
+        self.cluster.run("--timeout=60s", "backup", newer := f"{self.backups}/newer")
+        self.sql("DROP TABLE t CASCADE")
+        self.restore(older)
+        self.restore(f"TABLE t FROM BACKUP '{newer}'")
+        self.assertEqual(self.counts(), {"a": 72, "b": 24})
+
+    def test_halves_of_a_bucket_are_added_up_once(self):
+        backup = self.saved()
+        self.sql("DROP TABLE t CASCADE", METERS, KEEP, VIEW, fill("a", 30), PURGE.format(3))
+        for _ in range(2):
+            self.restore(backup)
+            self.assertEqual(self.counts(), {"a": 144})
+
+    def test_buckets_that_may_share_rows_stay_and_are_counted(self):
+        self.sql(fill("b", 10) + " WHERE i = 50", fill("b", 30) + " WHERE i = 50", PURGE.format(3))
+        backup = self.saved()
+        self.sql("DROP TABLE t CASCADE", METERS, KEEP, VIEW, fill("b", 20), PURGE.format(3))
+        self.restore(backup)
+        for name in ("t@1h", "hours"):
+            self.said(f'1 frozen buckets of "{name}" differ.* AS')
+        self.assertEqual(self.counts(is_whole=False), {"a": 72, "b": 72})
+
+    def test_lacking_measures_are_filled(self):
+        backup = self.saved()
+        for mistake, count in (f"{KEEP} EXCEPT (w)", 72), ("ALTER TABLE t DROP w", 48):
+            self.sql(mistake)
+            self.assertEqual(self.restore(backup)["t@1h"], (False, 48, 0))
+            self.assertEqual(self.counts("w"), {"a": count})
+
+    def test_a_copy_has_the_gaps_of_its_source(self):
+        self.sql(f"{KEEP} EXCEPT (w)", KEEP)
+        self.restore(self.saved().replace("TABLE t", "TABLE t AS copy"))
+        self.assertEqual(self.counts("v", "copy"), {"a": 72})
+        self.assertEqual(self.counts("w", "copy", is_whole=False), {"a": 24})
+
+
+class Policies(RuleCase):
+    def keep(self, clause):
+        self.mistake(f"ALTER DATABASE {self.database} KEEP ROWS FOR {clause}")
+
+    def test_a_keep_stays_the_tables_own(self):
+        self.keep("100y, 1h FOREVER, 1d FOREVER")
+        own = f"{KEEP}, 1d FOREVER"
+        for old, new in (([METERS, own], [METERS]),
+                         ([METERS], [METERS, "ALTER TABLE t DROP HISTORY", KEEP])):
+            self.sql("DROP TABLE IF EXISTS t", *old, fill("a"))
+            backup = self.saved()
+            self.sql("DROP TABLE t", *new)
+            self.restore(backup)
+            self.keep("100y, 1h FOREVER, 1d FOREVER")
+            self.said("has its own KEEP")
+
+    def test_later_tables_get_the_longer_default_again(self):
+        self.keep("90d")
+        self.sql(METERS, "INSERT INTO t (ts, k) VALUES (now(), 'a')")
+        for i, clause in enumerate(("2d", "2d, 1h FOREVER")):
+            self.keep(clause)
+            self.restore(f"DATABASE {self.database}")
+            self.sql(f"CREATE TABLE u{i} (ts timestamptz PRIMARY KEY)")
+            self.assertRegex(str(self.sql(f"SHOW CREATE TABLE u{i}")), "90d")
+
+    def test_a_copy_takes_no_policy_and_needs_no_name_but_its_own(self):
+        self.sql(HYPERTABLE, "CREATE INDEX t_i ON t (v)", "INSERT INTO t VALUES ('epoch', 'h')")
+        self.mistake("DROP TABLE t")
+        self.keep("1d, 1h FOREVER")
+        self.sql("CREATE SEQUENCE copy_i")
+        self.assertEqual(self.restore("TABLE t AS copy"), {"copy": (True, 1, 0)})
+        self.assertNotRegex(str(self.sql("SHOW CREATE TABLE copy")), "1d|1h")
+
+
+class Release(RuleCase):
+    """The node begins as release 0.5.0, which records no lineage."""
+
+    @classmethod
+    def make_cluster(cls):
+        return UpgradeCluster(released("0.5.0"), PROGRAMS, 1, [f"--backup-dirs={cls.backups}"])
+
+    def test_its_checkpoints_and_backups_are_restored_or_refused(self):
+        self.sql(METERS, KEEP, fill("a"), PURGE.format(2), "ALTER TABLE t RENAME TO m", *PAIRS,
+                 "CREATE TABLE u (LIKE t INCLUDING ALL)", "INSERT INTO u TABLE t")
+        backup = self.saved()
+        self.sql(*SWAP, REWRITE, REWRITE.replace(" t ", " u "))
+        self.cluster.run("--timeout=60s", "backup", f"{self.backups}/later")
+        self.mistake("DROP TABLE m")
+        self.cluster.restart(0, PROGRAMS)
+        self.connect(0)
+        self.restore("TABLE m AS early")
+        self.cluster.finalize()
+        self.restore("TABLE m")
+        self.assertEqual([self.counts(table=name) for name in ("early", "m")], [{"a": 72}] * 2)
+        self.refuses("42804", backup, "may have been renamed")
+        self.sql("TRUNCATE u", "DELETE FROM t WHERE id > 1", *SWAP, REWRITE.replace("z", "y"))
+        self.assertEqual(self.restore(backup.replace("TABLE t", "TABLE u")), {"u": (False, 20, 0)})
+        self.said("matched by name")
+        self.restore(f"TABLE t FROM BACKUP '{self.backups}/later'")
+        self.assertEqual(self.sql("SELECT a, b, count(*) FROM t GROUP BY 1, 2"), [("A", "B", 20)])
+
+
+if __name__ == "__main__":
+    unittest.main()

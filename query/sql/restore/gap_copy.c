@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Closes, carries and adds the gaps of a restored view. */
+#include "sql/restore/gap_copy.h"
+
+void gap_copy_note(struct time_range *times, const struct table *view, int64_t start)
+{
+    int64_t width = view->declared.rollup.width;
+    int64_t last = start < INT64_MAX - width ? start + width - 1 : INT64_MAX - 1;
+    times->first = start < times->first ? start : times->first;
+    times->last = last > times->last ? last : times->last;
+}
+
+bool gap_copy_may_close(const struct rollup_state *live)
+{
+    bool may = false;
+    for (size_t i = 0; live != NULL && i < live->coverage.count; i++) {
+        enum gap_cause cause = live->coverage.gaps[i].cause;
+        may |= cause == GAP_NOT_KEPT || cause == GAP_DELETED;
+    }
+    return may;
+}
+
+/* The functions of a live column that the old buckets have, or else those that they lack. */
+static uint32_t functions_of(const struct bucket_map *map, uint32_t column_id, bool has)
+{
+    const struct rollup_definition *d = &map->live->declared.rollup;
+    uint32_t functions = 0;
+    for (size_t i = 0; i < d->measure_count; i++) {
+        if (d->measures[i].column_id == column_id &&
+            bucket_converter_has(map->converter, i) == has) {
+            functions |= 1U << d->measures[i].function;
+        }
+    }
+    return functions;
+}
+
+/* Closes the gaps of the measures that the old buckets have, or adds gaps for the others. */
+static void put_columns(struct bucket_writer *w, const struct bucket_map *map,
+                        struct time_range times, bool closes)
+{
+    const struct field_map *f = &map->fields;
+    for (size_t i = 1; i < f->old->column_count; i++) {
+        if (f->columns[i].place == FIELD_MISSING) {
+            continue;
+        }
+        uint32_t id = f->live->columns[f->columns[i].place].id;
+        uint32_t functions = functions_of(map, id, closes);
+        if (functions != 0) {
+            functions = functions_of(map, id, !closes) == 0 ? GAP_ALL_FUNCTIONS : functions;
+            bucket_writer_put_gap(
+                w, f->live,
+                &(struct rollup_gap){GAP_NOT_KEPT, GAP_OF_COLUMN, id, functions, 0, times}, closes);
+        }
+    }
+}
+
+static void close_times(struct bucket_writer *w, const struct bucket_map *map,
+                        struct time_range times)
+{
+    put_columns(w, map, times, true);
+    bucket_writer_put_gap(w, map->fields.live,
+                          &(struct rollup_gap){.cause = GAP_DELETED, .times = times}, true);
+}
+
+/* The hash of a series depends on the ids and types of its primary tags. */
+static bool has_same_keys(const struct field_map *f)
+{
+    bool has = true;
+    for (size_t i = 0; i < f->old->tag_count; i++) {
+        has &=
+            !f->old->tags[i].primary || (f->old->tags[i].id == f->live->tags[f->tags[i].place].id &&
+                                         f->tags[i].from == f->tags[i].to);
+    }
+    return has;
+}
+
+static void carry(struct bucket_writer *w, const struct bucket_map *map, struct rollup_gap gap)
+{
+    const struct field_map *f = &map->fields;
+    const char *name = rollup_gap_name(&gap, f->old);
+    struct stored_index i;
+    if (gap.subject != GAP_OF_ROWS) {
+        if (name == NULL || !table_find_field(f->old, bytes_str(name), &i)) {
+            return;
+        }
+        struct table_field old = table_field(f->old, i);
+        size_t place = (old.is_tag ? f->tags : f->columns)[old.place].place;
+        if (place == FIELD_MISSING) {
+            return;
+        }
+        gap.id = old.is_tag ? f->live->tags[place].id : f->live->columns[place].id;
+    }
+    gap.series_hash = has_same_keys(f) ? gap.series_hash : 0;
+    gap.times = (struct time_range){bucket_convert_time(map->converter, gap.times.first),
+                                    bucket_convert_time(map->converter, gap.times.last)};
+    bucket_writer_put_gap(w, f->live, &gap, false);
+}
+
+void gap_copy_commit(const struct gap_copy *g, struct restorer *r, const struct bucket_map *map,
+                     const struct rollup_coverage *old, bool closes)
+{
+    struct bucket_writer w = restore_bucket_writer(r, map->live);
+    if (closes && g->unmatched.first > g->unmatched.last) {
+        close_times(&w, map, g->compared);
+    } else if (closes && g->unmatched.first > INT64_MIN) {
+        close_times(&w, map, (struct time_range){g->compared.first, g->unmatched.first - 1});
+        close_times(&w, map, (struct time_range){g->unmatched.last + 1, g->compared.last});
+    }
+    for (size_t i = 0; i < old->count; i++) {
+        carry(&w, map, old->gaps[i]);
+    }
+    put_columns(&w, map, g->copied, false);
+    bucket_writer_end(&w);
+    gap_copy_commit_lack(r, map->fields.live, map->live, g->lacking);
+}
+
+void gap_copy_commit_lack(struct restorer *r, const struct table *t, const struct table *view,
+                          struct time_range times)
+{
+    struct bucket_writer w = restore_bucket_writer(r, view);
+    bucket_writer_put_gap(&w, t, &(struct rollup_gap){.cause = GAP_RESTORED, .times = times},
+                          false);
+    bucket_writer_end(&w);
+}
