@@ -76,6 +76,21 @@ SELECT pg_is_in_recovery(), pg_export_snapshot(), (SELECT count(*) FROM pg_stat_
         with self.assertRaises(psycopg.errors.FeatureNotSupported):
             connection.execute(f"SET TRANSACTION SNAPSHOT '{snapshot}'")
 
+    def test_duckdb_gets_no_snapshot_to_import(self):
+        """Since 1.5, each further connection imports the snapshot unless its name is empty."""
+        self.assertEqual(self.query("SELECT pg_export_snapshot() = ''"), "t")
+
+    def test_duckdb_deletes_by_ctid_with_the_option_of_the_manual(self):
+        connection = self.enterContext(psycopg.connect(self.dsn, options="-cfdw_compatibility=on"))
+        with connection.cursor().copy("""
+COPY (SELECT ctid FROM "public"."plain" WHERE ctid BETWEEN '(0,0)'::tid AND '(4294967295,0)'::tid
+      AND "temp" < '0') TO STDOUT (FORMAT "binary");""") as copy:
+            listed = [f"'({int.from_bytes(tid[:4])},{int.from_bytes(tid[4:])})'"
+                      for tid, in copy.rows()]
+        deleted = connection.execute(
+            f'DELETE FROM "public".plain WHERE ctid IN ({",".join(listed)}) RETURNING temp')
+        self.assertEqual(deleted.fetchall(), [(-4.0,)])
+
     def test_metabase_samples_each_kind_of_table(self):
         for name in NAMES:
             self.assertEqual(self.query(";".join(

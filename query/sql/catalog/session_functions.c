@@ -230,11 +230,11 @@ static bool is_in_recovery(struct sql_call *call)
 }
 
 /* Implements pg_export_snapshot(). DuckDB calls it before a large scan, and an error would abort
- * its transaction. It ignores the result, because pg_stat_wal_receiver has a row. A client that
+ * its transaction. It does not import a snapshot with an empty name. A client that
  * relies on the snapshot gets an error from SET TRANSACTION SNAPSHOT. */
 static bool export_snapshot(struct sql_call *call)
 {
-    return sql_return_text(call, bytes_str("not-importable"));
+    return sql_return_text(call, bytes_str(""));
 }
 
 static bool keywords(struct sql_call *call)

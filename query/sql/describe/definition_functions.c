@@ -3,6 +3,7 @@
  * OID that names no object of their kind. */
 #include <strings.h>
 
+#include "sql/catalog/key_comments.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/functions/sql_function.h"
 
@@ -62,11 +63,11 @@ static bool object_description(struct sql_call *call)
     if (asks_for(call, "pg_class") && find_stored(call, call->args[0].integer, &k)) {
         comment = k.stored->declared.comment;
         if (k.kind == 'i') {
-            constraint = sql_constraint_of(call->context->catalog, k.stored, k.index);
-            comment = constraint.oid == 0 ? k.index->comment : NULL;
+            comment = key_comments_of_index(k.index);
         }
     } else if (asks_for(call, "pg_constraint") && find_constraint(call, &constraint)) {
-        comment = constraint.declared->comment;
+        struct bytes text = key_comments_of_constraint(constraint.declared);
+        return text.size > 0 ? sql_return_text(call, text) : sql_return_null(call);
     } else if (asks_for(call, "pg_namespace") && call->args[0].integer == SQL_OID_PUBLIC) {
         comment = SQL_PUBLIC_COMMENT;
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of pg_catalog that describe databases, relations, columns and comments. */
+#include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_hidden_tables.h"
 #include "sql/catalog/sql_procedure.h"
@@ -225,8 +226,10 @@ static void fill_description(struct sql_row *r)
         }
     }
     for (size_t position = 0; sql_class_next_constraint(r->context, &position, &key);) {
-        add_description(r, key.oid != 0 ? SQL_OID_PG_CONSTRAINT : SQL_OID_PG_CLASS,
-                        key.oid != 0 ? key.oid : key.index_oid, 0, key.declared->comment);
+        struct bytes own = key_comments_of_constraint(key.declared);
+        add_description(r, SQL_OID_PG_CONSTRAINT, key.oid, 0,
+                        own.size > 0 ? sql_string(r->arena, own) : NULL);
+        add_description(r, SQL_OID_PG_CLASS, key.index_oid, 0, key_comments_of_index(key.declared));
     }
     add_description(r, SQL_OID_PG_NAMESPACE, SQL_OID_PUBLIC, 0, SQL_PUBLIC_COMMENT);
 }

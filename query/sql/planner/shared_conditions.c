@@ -52,10 +52,12 @@ static void find_readers(struct search *s, struct sql_plan *plan)
 }
 
 /* Whether neither 'e' nor the expressions that define its columns can fail. A condition that moves
- * down takes those expressions to rows that they did not see before. */
+ * down takes those expressions to rows that they did not see before. Nor may they tell equal
+ * values apart. */
 static bool is_safe_below(const struct sql_program *p, const struct sql_expr *e, size_t *steps)
 {
-    bool is_safe = ++*steps <= TRACED_STEPS_MAX && !sql_may_fail(e);
+    bool is_safe = ++*steps <= TRACED_STEPS_MAX && !sql_may_fail(e) &&
+                   (e->kind == SQL_EXPR_COLUMN || sql_respects_equality(e));
     for (uint32_t i = 0; is_safe && i < e->args.count; i++) {
         is_safe = is_safe_below(p, e->args.items[i], steps);
     }
@@ -70,6 +72,24 @@ static bool is_safe_below(const struct sql_program *p, const struct sql_expr *e,
            (index >= right.count || is_safe_below(p, right.items[index], steps));
 }
 
+bool sql_respects_equality(const struct sql_expr *e)
+{
+    if (e->kind == SQL_EXPR_COLUMN) {
+        return sql_type_storage(e->type) == SQL_AS_INTEGER || e->type == SQL_TEXT ||
+               e->type == SQL_VARCHAR || e->type == SQL_UUID || e->type == SQL_TIMESTAMP ||
+               e->type == SQL_TIMESTAMPTZ;
+    }
+    bool compares = e->kind == SQL_EXPR_COMPARE || e->kind == SQL_EXPR_IS_NULL ||
+                    (e->kind == SQL_EXPR_ANY && e->function == NULL);
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        const struct sql_expr *arg = e->args.items[i];
+        if (!(compares && arg->kind == SQL_EXPR_COLUMN) && !sql_respects_equality(arg)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Returns what a reader's filter demands of one column, in terms of the WITH query, or NULL. */
 static struct sql_expr *demand_of(const struct search *s, const struct sql_plan *filter,
                                   uint32_t index)
@@ -79,7 +99,8 @@ static struct sql_expr *demand_of(const struct search *s, const struct sql_plan 
     struct sql_list parts = {0};
     for (uint32_t i = 0; i < filter->conditions.count; i++) {
         struct sql_expr *e = sql_implied_condition(p, filter->conditions.items[i], column);
-        if (e != NULL && (e->traits & SQL_HAS_OUTER) == 0 && !sql_is_unstable(p, e)) {
+        if (e != NULL && (e->traits & SQL_HAS_OUTER) == 0 && !sql_is_unstable(p, e) &&
+            sql_respects_equality(e)) {
             sql_list_add(p->arena, &parts, e);
         }
     }

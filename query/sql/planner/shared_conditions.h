@@ -15,4 +15,8 @@
  * down in with->left, which has all readers. */
 struct sql_list sql_shared_conditions(struct sql_program *p, struct sql_plan *with);
 
+/* Whether 'e' has one result for equal values of its columns. 1.0 equals 1.00, and 1 day equals 24
+ * hours. Below a grouping, a condition that tells them apart would split a group. */
+bool sql_respects_equality(const struct sql_expr *e);
+
 #endif

@@ -185,7 +185,10 @@ static struct sql_expr *move_below(struct sql_program *p, const struct sql_plan 
     }
     bool grouped =
         plan->kind == SQL_PLAN_AGGREGATE && plan->values.count > 0 && plan->sets.count == 0;
-    if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND || grouped) {
+    /* Each side of INTERSECT has rows that the condition would not have seen. */
+    bool intersects = plan->kind == SQL_PLAN_INTERSECT && !p->has_history && !p->has_effects &&
+                      !sql_may_fail(e) && sql_respects_equality(e);
+    if (plan->kind == SQL_PLAN_PROJECT || plan->kind == SQL_PLAN_APPEND || grouped || intersects) {
         return sql_substitute(p, e, plan->defined, plan->values);
     }
     if (plan->kind == SQL_PLAN_DISTINCT) {
@@ -210,7 +213,7 @@ static void split_conditions(struct sql_program *p, struct sql_plan *plan,
     for (uint32_t i = 0; i < conditions.count; i++) {
         struct sql_expr *e = conditions.items[i];
         struct sql_expr *left = move_below(p, plan, e);
-        if (left != NULL && plan->kind == SQL_PLAN_APPEND) {
+        if (left != NULL && (plan->kind == SQL_PLAN_APPEND || plan->kind == SQL_PLAN_INTERSECT)) {
             struct sql_expr *right = (e->traits & SQL_HAS_SUBQUERY) == 0
                                          ? sql_substitute(p, e, plan->defined, plan->right_values)
                                          : NULL;

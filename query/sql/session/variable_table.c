@@ -331,7 +331,7 @@ static const struct sql_variable_definition definitions[] = {
     {"temp_buffers", "8MB", read_text, NULL, false, NO_EFFECT},
     {"TimeZone", "UTC", sql_variable_read_zone, NULL, true,
      "The zone in which times are read and printed."},
-    {"transaction_deferrable", "off", NULL, NULL, false, "Reported for compatibility."},
+    {"transaction_deferrable", "off", read_bool, NULL, false, NO_EFFECT},
     {"transaction_isolation", "read committed", NULL, NULL, false,
      "The isolation level of the current transaction."},
     {"transaction_read_only", "off", NULL, NULL, false,

@@ -2,6 +2,8 @@
 /* Prints the statements that recreate a relation, for SHOW CREATE and EXPORT. */
 #include <inttypes.h>
 
+#include "base/mem.h"
+#include "sql/catalog/key_comments.h"
 #include "sql/describe/keep_text.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/statements/definitions.h"
@@ -358,14 +360,18 @@ static void print_comments(const struct catalog *catalog, const struct table *t,
     }
     struct sql_constraint k;
     for (size_t i = 0; sql_constraint_at(catalog, t, i, &k); i++) {
-        if (k.declared->comment == NULL) {
-            continue;
+        if (key_comments_of_index(k.declared) != NULL) {
+            print_name("COMMENT ON INDEX ", k.name, out);
+            end_comment(key_comments_of_index(k.declared), out);
         }
-        print_name(k.oid != 0 ? "COMMENT ON CONSTRAINT " : "COMMENT ON INDEX ", k.name, out);
-        if (k.oid != 0) {
+        struct bytes own = key_comments_of_constraint(k.declared);
+        if (own.size > 0) {
+            char *text = mem_format("%.*s", (int)own.size, (const char *)own.data);
+            print_name("COMMENT ON CONSTRAINT ", k.name, out);
             print_name(" ON ", t->name, out);
+            end_comment(text, out);
+            mem_free(text);
         }
-        end_comment(k.declared->comment, out);
     }
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* COMMENT ON, except for databases. */
 #include "proto/cluster_version.h"
+#include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/tables/table_changes.h"
 
@@ -74,6 +75,26 @@ static const char **find_place(const struct table_draft *d, const struct comment
     const struct constraint *k =
         named.index != NULL ? named.index : need_constraint(d->x, d->table, s->part, false);
     return k != NULL ? &table_edit_constraint(d->table, k->id)->comment : NULL;
+}
+
+/* Returns the text to store. For a key, it includes the other of its two comments. */
+static const char *stored_text(const struct table_draft *d, const struct comment *s,
+                               struct sql_named named)
+{
+    const struct constraint *k = s->subject == OF_CONSTRAINT
+                                     ? declarations_constraint_named(d->table, s->part)
+                                     : named.index;
+    if (k == NULL || constraint_is_index(k) ||
+        catalog_cluster_version(d->x->context->catalog) < CLUSTER_VERSION_6) {
+        return s->text;
+    }
+    const char *text = s->text != NULL ? s->text : "";
+    const char *own =
+        s->subject == OF_CONSTRAINT ? text : sql_string(d->x->arena, key_comments_of_constraint(k));
+    const char *of_index = s->subject == OF_CONSTRAINT ? key_comments_of_index(k) : text;
+    return of_index != NULL && of_index[0] != '\0'
+               ? sql_printf(d->x->arena, "%s" KEY_COMMENTS_SEPARATOR "%s", own, of_index)
+               : own;
 }
 
 /* Whether the new comment equals the implicit comment that marks a tag. pg_dump restores that
@@ -157,7 +178,7 @@ static void run_comment(struct sql_execution *x)
     if (place == NULL) {
         return;
     }
-    *place = declarations_keep_text(d.table, s->text);
+    *place = declarations_keep_text(d.table, stored_text(&d, s, named));
     if (s->subject == OF_COLUMN && *place == NULL) {
         unmark_tag(&d, s->part);
     }

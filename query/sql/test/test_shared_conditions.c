@@ -48,3 +48,41 @@ TEST(shared_conditions, readers_take_turns_on_rows_that_went_to_disk)
     EXPECT(f.spill.written > 0);
     sql_fixture_close(&f);
 }
+
+#define SCALES "(VALUES (3.0), (3.00), (4.0)) v(x)"
+
+TEST(shared_conditions, a_condition_that_tells_equal_keys_apart_splits_no_group)
+{
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_SQL_IN(
+        &f,
+        "WITH w AS (SELECT x, count(*) n FROM " SCALES
+        " GROUP BY 1) SELECT a.n FROM w a, w b WHERE a.x::text = '3.0' AND b.x::text = '4.0'",
+        "2");
+    EXPECT_SQL_IN(&f,
+                  "WITH w AS (SELECT x::text t, count(*) n FROM " SCALES
+                  " GROUP BY x) SELECT a.n FROM w a, w b WHERE a.t = '3.0' AND b.t = '4.0'",
+                  "2");
+    EXPECT_SQL_IN(&f,
+                  "WITH w AS (SELECT x, count(*) n FROM (VALUES (interval '2d'), ('48h'), ('3d')) "
+                  "v(x) GROUP BY 1) SELECT a.n FROM w a, w b WHERE extract(day FROM a.x) = 2 AND "
+                  "extract(day FROM b.x) = 3",
+                  "2");
+    sql_fixture_close(&f);
+}
+
+TEST(shared_conditions, both_sides_of_an_intersection_get_a_safe_condition)
+{
+    static const char query[] =
+        "SELECT * FROM (SELECT g FROM generate_series(1, 9) g GROUP BY 1 INTERSECT SELECT g FROM "
+        "generate_series(2, 9) g GROUP BY 1) s WHERE g < 3";
+    struct sql_fixture f;
+    sql_fixture_open(&f);
+    EXPECT_SQL_IN(&f, query, "2");
+    EXPECT_CONTAINS(plan_of(&f, query), "Aggregate  (rows=2 ");
+    EXPECT_CONTAINS(plan_of(&f, query), "Aggregate  (rows=1 ");
+    EXPECT_SQL_IN(&f, "SELECT * FROM (SELECT 3.0 x INTERSECT SELECT 3.00) s WHERE x::text = '3.0'",
+                  "3.0");
+    sql_fixture_close(&f);
+}

@@ -17,3 +17,8 @@ TEST(sql_cast, impossible_conversions_are_refused)
     EXPECT_SQL("SELECT 1::nothing", "ERROR 42704");
     EXPECT_SQL("SELECT '1'::money", "ERROR 0A000");
 }
+
+TEST(sql_cast, a_char_above_127_is_an_octal_escape)
+{
+    EXPECT_SQL("SELECT '\\311'::\"char\", 'é'::\"char\", '\\101'::\"char\"", "\\311|\\303|A");
+}

@@ -231,3 +231,12 @@ TEST(sql_transaction, the_size_limit_fails_the_statement_that_passes_it)
     EXPECT_RUN(c, "ROLLBACK TO s; COMMIT; SELECT count(*) FROM wide", "ROLLBACK\nCOMMIT\n1100");
     changes_close(&f);
 }
+
+TEST(sql_transaction, deferrable_shows_until_the_end_of_the_block)
+{
+    struct changes f;
+    struct session_client *c = changes_open(&f);
+    EXPECT_RUN(c, "BEGIN DEFERRABLE; SHOW transaction_deferrable", "BEGIN\non");
+    EXPECT_RUN(c, "COMMIT; SHOW transaction_deferrable", "COMMIT\noff");
+    changes_close(&f);
+}

@@ -6,6 +6,7 @@
 struct control {
     const char *isolation; /* NULL: not given */
     enum sql_access access;
+    const char *deferrable; /* "on", "off" or NULL */
     bool chain;
     const char *savepoint;
     uint32_t position; /* text position of the savepoint's name */
@@ -37,8 +38,12 @@ static bool accept_mode(struct sql_parser *p, struct control *k)
         k->access = SQL_ACCESS_READ_ONLY;
     } else if (sql_accept(p, "read write")) {
         k->access = SQL_ACCESS_READ_WRITE;
+    } else if (sql_accept(p, "deferrable")) {
+        k->deferrable = "on";
+    } else if (sql_accept(p, "not deferrable")) {
+        k->deferrable = "off";
     } else {
-        return sql_accept(p, "deferrable") || sql_accept(p, "not deferrable");
+        return false;
     }
     return true;
 }
@@ -141,6 +146,14 @@ static void set_isolation(struct sql_transaction *t, const char *level)
     }
 }
 
+static void set_deferrable(struct sql_execution *x, const char *value)
+{
+    const struct sql_settings *s = x->context->settings;
+    if (value != NULL && !sql_failed(x->context)) {
+        (void)s->set_setting(s->session, x->context, "transaction_deferrable", value, true);
+    }
+}
+
 static void run_begin(struct sql_execution *x)
 {
     const struct control *k = x->tree;
@@ -155,6 +168,7 @@ static void run_begin(struct sql_execution *x)
     sql_transaction_set_state(t, SQL_BLOCK);
     set_isolation(t, k->isolation != NULL ? k->isolation : sql_transaction_isolation(t));
     set_access(x, k->access);
+    set_deferrable(x, k->deferrable);
 }
 
 static void run_set(struct sql_execution *x)
@@ -162,6 +176,7 @@ static void run_set(struct sql_execution *x)
     const struct control *k = x->tree;
     set_isolation(x->transaction, k->isolation);
     set_access(x, k->access);
+    set_deferrable(x, k->deferrable);
 }
 
 static void run_set_defaults(struct sql_execution *x)

@@ -177,6 +177,10 @@ static void format_text(enum sql_type type, union sql_value value, struct buf *o
         buf_put_u8(out, JSONB_VERSION);
     } else if (type == SQL_CHAR && value.text->size == 0) {
         buf_put_u8(out, 0);
+    } else if (type == SQL_CHAR && value.text->size == 4) { /* an octal escape */
+        const uint8_t *digits = value.text->data + 1;
+        buf_put_u8(out, (uint8_t)((digits[0] & 3) << 6 | (digits[1] & 7) << 3 | (digits[2] & 7)));
+        return;
     }
     buf_put_bytes(out, *value.text);
 }
@@ -380,8 +384,8 @@ static bool input_text(struct sql_arena *a, enum sql_type type, struct bytes dat
         }
         data = bytes_of(data.data + 1, data.size - 1);
     }
-    if (type == SQL_CHAR && data.size == 1 && data.data[0] == 0) {
-        data.size = 0;
+    if (type == SQL_CHAR && data.size == 1) {
+        return sql_input(a, type, data, out);
     }
     return sql_check_encoding(a->context, data) && sql_input(a, type, data, out);
 }

@@ -163,11 +163,18 @@ static bool input_inet(struct sql_arena *a, enum sql_type type, struct bytes tex
     return false;
 }
 
-/* Whether 'text' is an octal escape from \000 to \177. A higher byte would not be valid UTF-8. */
-static bool is_ascii_escape(struct bytes text)
+/* A "char" above 127 is not valid UTF-8, so its value is its octal escape, as it is printed. */
+static union sql_value input_char(struct sql_arena *a, struct bytes text)
 {
-    return text.size == 4 && text.data[0] == '\\' && (text.data[1] & ~1) == '0' &&
-           (text.data[2] & ~7) == '0' && (text.data[3] & ~7) == '0';
+    uint8_t code = text.size > 0 ? text.data[0] : 0;
+    if (text.size == 4 && code == '\\' && (text.data[1] & ~3) == '0' &&
+        (text.data[2] & ~7) == '0' && (text.data[3] & ~7) == '0') {
+        code = (uint8_t)((text.data[1] & 3) << 6 | (text.data[2] & 7) << 3 | (text.data[3] & 7));
+    }
+    const uint8_t escape[] = {'\\', (uint8_t)('0' + (code >> 6)), (uint8_t)('0' + (code >> 3 & 7)),
+                              (uint8_t)('0' + (code & 7))};
+    return sql_text(a, code > 127 ? bytes_of(escape, sizeof escape)
+                                  : bytes_of(&code, code != 0 ? 1 : 0));
 }
 
 static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes text,
@@ -193,14 +200,12 @@ static bool input_string(struct sql_arena *a, enum sql_type type, struct bytes t
         *out = sql_text_ref(a, bytes_of(data, size));
         return ok;
     }
-    if (type == SQL_CHAR && is_ascii_escape(text)) {
-        uint8_t code =
-            (uint8_t)((text.data[1] & 1) << 6 | (text.data[2] & 7) << 3 | (text.data[3] & 7));
-        *out = sql_text(a, bytes_of(&code, code != 0 ? 1 : 0));
+    if (type == SQL_CHAR) {
+        *out = input_char(a, text);
         return true;
     }
-    size_t size = type == SQL_CHAR ? 1 : SQL_LIMIT_NAME_SIZE;
-    if ((type == SQL_CHAR || type == SQL_NAME) && text.size > size) {
+    size_t size = SQL_LIMIT_NAME_SIZE;
+    if (type == SQL_NAME && text.size > size) {
         while (size > 0 && (text.data[size] & 0xc0) == 0x80) {
             size--;
         }
