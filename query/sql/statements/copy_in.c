@@ -13,6 +13,7 @@
 #include "sql/session/sql_transaction.h"
 #include "sql/statements/copy_statement.h"
 #include "sql/statements/sql_date_trial.h"
+#include "sql/transaction/definition_locks.h"
 #include "sql/types/sql_binary.h"
 
 enum { BATCH_SIZE = 3 * LIMIT_MIB, QUOTED_SIZE_MAX = 100 };
@@ -326,10 +327,7 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
     for (size_t i = 0; i < plan->targets.count; i++) {
         in.forces_nulls |= plan->forced[COPY_FORCE_NULL][i] || plan->forced[COPY_FORCE_NOT_NULL][i];
     }
-    if (table_has_row_ids(plan->targets.table)) {
-        sql_transaction_want_table(x->transaction, plan->targets.table, LOCK_ROW_EXCLUSIVE);
-    }
-    if (!sql_transaction_forbid_rerun(x->transaction, x->context)) {
+    if (!sql_lock_for_copy(x, plan->targets.table, in.in_batches)) {
         return;
     }
     if (!client->copy_begin(client->self, true, plan->format.encoding == SQL_COPY_BINARY,

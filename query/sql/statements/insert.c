@@ -12,6 +12,7 @@
 #include "sql/session/sql_account.h"
 #include "sql/session/sql_statement_kind.h"
 #include "sql/statements/sql_literal_rows.h"
+#include "sql/transaction/definition_locks.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
 struct insert {
@@ -246,6 +247,9 @@ static void run_insert(struct sql_execution *x)
 {
     const struct insert *insert = x->tree;
     const struct insert_plan *plan = x->plan;
+    if (!sql_lock_for_insert(x, plan->targets.table, plan->returning != NULL)) {
+        return;
+    }
     sql_return_rows(x, plan->returning);
     struct sql_row_writer *w = sql_row_writer_open(x->context, x->transaction, &plan->targets);
     struct sql_upsert *upsert =

@@ -11,6 +11,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/definition_locks.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/alteration.h"
 
@@ -292,12 +293,24 @@ static bool define_actions(struct sql_execution *x, const struct table *t, struc
     return has_ended;
 }
 
+static bool await_others(struct sql_execution *x, const struct table *t, struct sql_list actions)
+{
+    bool breaks = false;
+    for (uint32_t i = 0; i < actions.count; i++) {
+        enum action_kind kind = ((const struct table_action *)actions.items[i])->kind;
+        breaks |=
+            kind == ACTION_DROP_COLUMN || kind == ACTION_RENAME_COLUMN || kind == ACTION_RETYPE;
+    }
+    return breaks ? sql_lock_out_inserts(x, t) : sql_await_definitions(x, t);
+}
+
 bool alter_plain_table(struct sql_execution *x, struct sql_named *named, struct alter_table *alter)
 {
     while (are_plain(x->context, *named, alter->actions)) {
         const struct table *tried = named->table;
         struct err refusal = {0};
-        if (define_actions(x, tried, &alter->actions, &refusal)) {
+        if (!await_others(x, tried, alter->actions) ||
+            define_actions(x, tried, &alter->actions, &refusal)) {
             return true;
         }
         sql_execution_newest_catalog(x, false);

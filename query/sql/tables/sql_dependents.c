@@ -7,6 +7,7 @@
 #include "proto/wire.h"
 #include "sql/normal/grouping_views.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/definition_locks.h"
 #include "tsdb/catalog/catalog_lists.h"
 
 enum object_kind { OBJECT_RELATION, OBJECT_COLUMN, OBJECT_DEFAULT, OBJECT_CONSTRAINT };
@@ -255,6 +256,9 @@ static bool has_only_plain_tables(const struct sql_removal *r)
 
 static void drop_plain_table(struct sql_execution *x, const struct table *t)
 {
+    if (!sql_lock_out_inserts(x, t)) {
+        return;
+    }
     struct buf body = {0};
     wire_put_str(&body, PB_DROP_TABLE_REQUEST_DATABASE, t->database);
     wire_put_str(&body, PB_DROP_TABLE_REQUEST_TABLE, t->name);

@@ -71,7 +71,7 @@ TEST(hypertable_locks, an_earlier_insert_commits_only_after_the_table_lock)
     struct rivals r;
     open_hypertable(&r);
     EXPECT_DONE(&r.a, "BEGIN; " APPEND(4));
-    EXPECT_DONE(&r.b, "BEGIN; LOCK t");
+    EXPECT_DONE(&r.b, "BEGIN; LOCK t IN EXCLUSIVE MODE");
     while_a_waits(&r, "DELETE FROM t; COMMIT");
     EXPECT_RUN(&r.a, "COMMIT" T_ROWS, "COMMIT\n3c4");
     rivals_close(&r);

@@ -31,7 +31,7 @@ TEST(plain_definitions, all_actions_are_one_entry_that_survives_a_rollback)
     EXPECT_RUN(&r.a, "BEGIN; ALTER TABLE t ADD x int, RENAME x TO y, ALTER v TYPE bigint",
                "BEGIN\nALTER TABLE");
     EXPECT_UINT(r.node.store.index, index + 1);
-    EXPECT_UINT(r.node.lock_request_count, lock_count);
+    EXPECT_UINT(r.node.lock_request_count, lock_count + 1); /* to wait for open inserts */
     EXPECT_RUN(&r.b, COLUMNS, "ts v y");
     EXPECT_RUN(&r.a, "INSERT INTO t VALUES (now(), 1, 2); ROLLBACK",
                "INSERT 0 1\nWARNING 01000\nROLLBACK");

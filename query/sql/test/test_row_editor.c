@@ -100,7 +100,7 @@ TEST(row_editor, an_append_neither_waits_nor_is_lost)
     PREPARE(&r.a, "BEGIN; INSERT INTO h VALUES (" T1 ", 'a', 3)");
     PREPARE(&r.b, APPEND);
     EXPECT_RUN(&r.a, "COMMIT" ROWS, "COMMIT\n1a1 1a2 1a3");
-    EXPECT_UINT(r.node.lock_request_count, request_count);
+    EXPECT_UINT(r.node.lock_request_count, request_count + 1); /* the block stops DDL */
 
     PREPARE(&r.a, "BEGIN; DELETE FROM h WHERE v = 1");
     PREPARE(&r.b, APPEND);

@@ -151,12 +151,14 @@ TEST(sql_read_committed, a_writer_of_a_closed_time_series_table_waits_for_its_lo
     EXPECT_DONE(&r.a,
                 "CREATE TABLE h (ts timestamptz, v int) TAGS (k int NOT NULL) PRIMARY TAGS (k)");
     EXPECT_DONE(&r.a, "BEGIN; INSERT INTO h VALUES ('2026-01-01', 0, 1)");
+    session_node_end_lease(&r.node); /* or the DDL would wait */
     EXPECT_DONE(&r.b, "BEGIN; ALTER TABLE h ADD CHECK (v > 0)");
     while_a_waits(&r, "ROLLBACK");
     EXPECT_RUN(&r.a, "COMMIT", "COMMIT");
     EXPECT(r.meanwhile == NULL);
 
     EXPECT_DONE(&r.a, "BEGIN; INSERT INTO h VALUES ('2026-01-02', 9, 1)");
+    session_node_end_lease(&r.node); /* or the DDL would wait */
     EXPECT_DONE(&r.b, "BEGIN; ALTER TABLE h ADD CHECK (v < 5)");
     while_a_waits(&r, "COMMIT");
     EXPECT_RUN(&r.a, "COMMIT", "ERROR 40001");
@@ -190,6 +192,7 @@ TEST(sql_read_committed, rows_that_a_concurrent_definition_refuses_are_a_conflic
             &r.a, "CREATE TABLE h (ts timestamptz, v int, note text, k int, PRIMARY KEY (ts, k))");
         EXPECT_DONE(&r.a, i % 2 == 0 ? "BEGIN" : "BEGIN ISOLATION LEVEL REPEATABLE READ; TABLE h");
         EXPECT_DONE(&r.a, write);
+        session_node_end_lease(&r.node); /* or the DDL would wait */
         EXPECT_DONE(&r.b, text);
         EXPECT_CONTAINS(session_run(&r.a, ending), "ERROR 40001");
         rivals_close(&r);

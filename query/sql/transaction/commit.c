@@ -133,6 +133,17 @@ static bool has_read(const struct sql_transaction *t)
     return t->reads.snapshot != NULL && t->steps.size > 0;
 }
 
+/* A key of series and time has no reservation, so a duplicate first shows as a conflict. Replaces
+ * that error with the violation, which a new run would meet too. */
+static void name_duplicate(struct sql_transaction *t, struct sql_context *c)
+{
+    const struct sql_error conflict = c->error;
+    c->error = (struct sql_error){0};
+    if (sql_key_checks_repeat(t, c) || !sqlstate_is(c->error.state, SQLSTATE_UNIQUE_VIOLATION)) {
+        c->error = conflict;
+    }
+}
+
 /* Advances the snapshot to the present, and fails if the steps conflict with a change up to there.
  * 'rechecks' also repeats the key checks, because a concurrent transaction may have taken a unique
  * key in a different row. */
@@ -145,7 +156,9 @@ static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c, boo
     bool ok = sql_transaction_check_conflicts(t, c, now, 0);
     (void)sql_transaction_move_snapshot(t, c, now, true);
     t->reads.is_blind = false;
-    if (ok && rechecks && !sql_key_checks_repeat(t, c)) {
+    if (!ok && t->conflicted && !t->now.has_changes) {
+        name_duplicate(t, c);
+    } else if (ok && rechecks && !sql_key_checks_repeat(t, c)) {
         t->conflicted = true;
         ok = false;
     }
@@ -185,7 +198,7 @@ static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e
     size_t size = t->steps.size;
     const struct stamp stamp = {
         .id = t->id,
-        .snapshot = has_read(t) ? t->reads.floor : 0,
+        .snapshot = has_read(t) && !sql_transaction_only_appends(t) ? t->reads.floor : 0,
         .continues = continues(t),
         .is_wide = t->now.is_wide && cluster_version_of(t) >= CLUSTER_VERSION_5,
         .is_later_batch = t->now.is_later_batch && cluster_version_of(t) >= CLUSTER_VERSION_5};

@@ -159,10 +159,17 @@ void sql_transaction_fix_snapshot(struct sql_transaction *t)
     t->statement->reads_replacing = true;
 }
 
+/* A snapshot that may move has shown no row of a replacing table. */
+bool sql_transaction_only_appends(struct sql_transaction *t)
+{
+    return t->now.unlocked_count > 0 && !t->now.has_changes && !t->now.has_checked_rows &&
+           sql_transaction_may_move(t);
+}
+
 bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_context *c,
                                      const struct tsdb_view *now, size_t offset)
 {
-    if (offset == t->steps.size) {
+    if (offset == t->steps.size || sql_transaction_only_appends(t)) {
         return true;
     }
     struct catalog *catalog = (struct catalog *)(uintptr_t)sql_view_catalog(now);

@@ -90,7 +90,11 @@ static void discard(struct sql_transaction *t)
     /* Must come first, because it may give up the node's lock lease. */
     sql_transaction_keep_closures(t, 0);
     sql_transaction_end_attempts(t);
-    sql_locks_end_transaction(t->locks);
+    if (t->statement != NULL && t->statement->kept_lock_count > 0) {
+        sql_locks_release_to(t->locks, t->statement->kept_lock_count);
+    } else {
+        sql_locks_end_transaction(t->locks);
+    }
     mem_free(t->postponed);
     t->postponed = NULL;
     sql_transaction_keep_savepoints(t, 0);
@@ -233,6 +237,23 @@ static bool check_step(struct sql_transaction *t, struct sql_context *c, const s
     return sql_transaction_has_space(t, c, step->body.size);
 }
 
+/* Whether the statement's new rows are valid whatever rows of their series and time exist. */
+static bool appends_blindly(const struct sql_statement_run *s, const struct table *table)
+{
+    if (s == NULL || !s->only_inserts || s->upsert != NULL) {
+        return false;
+    }
+    if (table_traits(table)->replaces_duplicates) {
+        return !sql_merge_checks_apply_to(table);
+    }
+    for (size_t i = 0; i < table->declared.constraint_count; i++) {
+        if (constraint_is_unique(&table->declared.constraints[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void add_basis(struct sql_transaction *t, const struct table *table)
 {
     const struct sql_statement_run *s = t->statement;
@@ -252,6 +273,7 @@ static void add_basis(struct sql_transaction *t, const struct table *table)
     }
     buf_deinit(&body);
     t->now.has_ordinary_rows |= table_has_row_ids(table);
+    t->now.has_checked_rows |= !table_has_row_ids(table) && !appends_blindly(s, table);
 }
 
 bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,

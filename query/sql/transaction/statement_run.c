@@ -72,6 +72,7 @@ static void push_statement(struct sql_transaction *t, struct sql_execution *x)
 {
     struct sql_statement_run *s = mem_alloc(sizeof *s);
     *s = (struct sql_statement_run){.outer = t->statement, .execution = x, .start = t->now};
+    s->is_first = sql_transaction_is_fresh(t);
     t->statement = s;
 }
 
@@ -464,6 +465,7 @@ static bool prepare_rerun(struct sql_transaction *t, struct sql_context *c, uint
                                     .barrier = s->barrier,
                                     .lock_savepoint = s->lock_savepoint,
                                     .has_new_snapshot = s->has_new_snapshot,
+                                    .is_first = s->is_first,
                                     .is_action = s->is_action,
                                     .parent = s->is_action ? s->parent : NULL,
                                     .row_locks = s->row_locks,

@@ -38,8 +38,10 @@ struct sql_progress {
     size_t defined_count; /* DDL statements that took effect at once and cannot be rolled back */
     bool rows_first;      /* the steps come before the deferred definitions */
     enum sql_access access;
-    bool has_versions;       /* a step names the version of its table */
-    bool has_ordinary_rows;  /* a step changes an ordinary table */
+    bool has_versions;      /* a step names the version of its table */
+    bool has_ordinary_rows; /* a step changes an ordinary table */
+    bool
+        has_checked_rows; /* a step's rows may depend on the stored rows of their series and time */
     size_t definition_count; /* number of DDL steps */
     size_t definitions_size;
     size_t definitions_end; /* offset in the steps at which the last DDL step ends */
@@ -78,7 +80,10 @@ struct sql_statement_run {
     struct sql_progress start;
     unsigned attempt;
     enum sql_barrier barrier;
-    size_t lock_savepoint; /* the transaction's locks when the barrier was skipped */
+    size_t lock_savepoint;  /* the transaction's locks when the barrier was skipped */
+    size_t kept_lock_count; /* the first locks, which a commit within the statement keeps */
+    bool is_first;          /* the transaction was fresh when the statement began */
+    bool only_inserts;      /* the statement is an INSERT or COPY without changes in WITH */
     bool may_postpone;
     bool has_new_snapshot; /* the statement has renewed the snapshot, or was given a current one */
     /* The statement has advanced the snapshot at least to this node's applied index. */
@@ -231,6 +236,8 @@ bool sql_transaction_may_move(struct sql_transaction *t);
 #define SQL_ALL_COMMITS UINT64_MAX
 struct tsdb_view *sql_transaction_pin_newer(struct sql_transaction *t, struct sql_context *c,
                                             uint64_t index);
+/* Whether the transaction has only added rows whose meaning no concurrent change of rows affects. */
+bool sql_transaction_only_appends(struct sql_transaction *t);
 /* Checks the steps from byte 'offset' on for conflicts with changes up to the view 'now'. A
  * conflict fails with SQLSTATE 40001. */
 bool sql_transaction_check_conflicts(struct sql_transaction *t, struct sql_context *c,
