@@ -74,6 +74,38 @@ class Policies(unittest.TestCase):
         self.assertEqual(self.post("/query", q="ALTER RETENTION POLICY daily ON own DEFAULT")[0],
                          400)
 
+    def test_a_new_default_leaves_the_old_policy_apart_or_is_refused(self):
+        new = "CREATE RETENTION POLICY fresh ON {} DURATION INF REPLICATION 1 DEFAULT"
+        self.create("filled")
+        self.assertIn("without DEFAULT", self.post("/query", q=new.format("filled"))[1])
+        self.assertEqual(self.rows("filled", "SHOW RETENTION POLICIES")[0][0], "autogen")
+        self.cluster.psql("CREATE DATABASE bare; ALTER DATABASE bare SET separate_policies = on")
+        self.rows("bare", new.format("bare"))
+        self.write("e w=2 0\ne w=4 1", db="bare", rp="autogen")
+        self.rows("bare", "SELECT sum(w) AS w INTO fresh.e FROM autogen.e")
+        self.assertEqual(self.rows("bare", "SELECT w FROM autogen.e"), [[0, 2], [1, 4]])
+        self.assertEqual(self.rows("bare", "SELECT w FROM e"), [[0, 6]])
+
+    def test_into_another_policy_never_overwrites_its_source(self):
+        self.write("e w=2 0\ne w=4 1", db="one")
+        self.rows("one", "CREATE RETENTION POLICY sums ON one DURATION INF REPLICATION 1 DEFAULT")
+        for rest in ("sums.e FROM autogen.e", "sums.:MEASUREMENT FROM autogen./e/",
+                     "e FROM (SELECT w FROM autogen.e)"):
+            self.assertIn("overwrite its source",
+                          self.post("/query", db="one", q=f"SELECT sum(w) AS w INTO {rest}")[1])
+        self.rows("one", "SELECT sum(w) INTO sums.total FROM autogen.e")
+        self.assertEqual(self.rows("one", "SELECT w FROM e"), [[0, 2], [1, 4]])
+
+    def test_a_longer_default_extends_the_tables_of_the_old_one(self):
+        self.rows("", "CREATE DATABASE brief WITH DURATION 1d")
+        self.write("e w=1", db="brief")
+        self.rows("", "CREATE RETENTION POLICY ever ON brief DURATION INF REPLICATION 1 DEFAULT")
+        self.write("e w=2 5", db="brief", rp="ever")
+        self.cluster.psql("CHECKPOINT")
+        self.assertEqual(self.rows("brief", "SELECT w FROM e LIMIT 1"), [[5, 2]])
+        self.rows("", "ALTER RETENTION POLICY ever ON brief DURATION 10000w")
+        self.assertIn("70000d", self.cluster.psql("SHOW CREATE TABLE brief.e"))
+
     def test_a_follower_that_lags_finds_a_new_link(self):
         leader, late = self.cluster.await_leader(), self.cluster.followers()[0]
         self.cluster.psql("CREATE DATABASE late; CREATE DATABASE other")
@@ -109,8 +141,8 @@ class Policies(unittest.TestCase):
         self.assertIn("separate_policies", self.warning)
         log = pathlib.Path(self.cluster.log(self.follower))
         self.cluster.wait("the account's line", lambda: "shared_policy" in log.read_text())
-        self.assertEqual(self.rows("named", "CREATE RETENTION POLICY month ON named DURATION INF "
-                                            "DEFAULT; SELECT w FROM autogen.t"), [[0, 1]])
+        self.assertEqual(self.rows("joined", "CREATE RETENTION POLICY month ON joined DURATION INF "
+                                             "DEFAULT; SELECT w FROM autogen.t"), [[0, 1]])
 
     def test_rights_follow_a_link_and_only_an_owner_of_both_makes_one(self):
         self.create("held")

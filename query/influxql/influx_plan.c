@@ -3,6 +3,8 @@
  * commands. */
 #include "influxql/influx_plan.h"
 
+#include <stdio.h>
+
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/cluster_version.h"
@@ -209,6 +211,49 @@ static enum err_code find_policy(const struct catalog *c, const struct database 
     return ERR_OK;
 }
 
+/* A database holds the rows of its default policy, and no command moves tables to another one. So
+ * the old default can get a linked database only while it has no tables. */
+static enum err_code set_default_aside(const struct catalog *c, const struct database *d,
+                                       const struct influx_query *q, struct influx_plan *plan,
+                                       struct err *e)
+{
+    if (has_tables(c, d)) {
+        return err_set(
+            e, ERR_UNSUPPORTED,
+            "a new default policy would share the tables of %.40s: create it without DEFAULT and "
+            "name it in writes, or change the present one with ALTER RETENTION POLICY",
+            database_policy(d));
+    }
+    struct influx_query old = *q;
+    (void)snprintf(old.policy, sizeof old.policy, "%s", database_policy(d));
+    old.duration_ms = d->retention_ms;
+    return policy_find_linked(c, link_of(&old)) != NULL ? ERR_OK : link_policy(c, &old, plan, e);
+}
+
+/* The rows of the new default go to the tables of the old one, which get the longer duration. */
+static enum err_code replace_default(const struct catalog *c, const struct database *d,
+                                     const struct influx_query *q, struct influx_plan *plan,
+                                     struct err *e)
+{
+    if (check_retention(c, q->duration_ms, e) != ERR_OK ||
+        (policy_is_separating(d) && set_default_aside(c, d, q, plan, e) != ERR_OK)) {
+        return e->code;
+    }
+    bool extends = d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms);
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
+        if (extends && t->retention_ms == d->retention_ms && !t->declared.history.is_own) {
+            alter_table(plan, t, q->duration_ms);
+        }
+        plan->warning =
+            extends ? "the rows of the former default policy get the longer duration too; tables "
+                      "with a retention of their own keep it"
+                    : "the policy applies to new tables; existing tables keep their retention";
+    }
+    alter_database(plan, d, q);
+    return ERR_OK;
+}
+
 static enum err_code create_policy(const struct catalog *c, const struct database *d,
                                    const struct influx_query *q, struct influx_plan *plan,
                                    struct err *e)
@@ -224,16 +269,7 @@ static enum err_code create_policy(const struct catalog *c, const struct databas
                              "retention policy already exists: use ALTER RETENTION POLICY");
     }
     if (q->is_default) {
-        enum err_code code = check_retention(c, q->duration_ms, e);
-        if (code != ERR_OK) {
-            return code;
-        }
-        alter_database(plan, d, q);
-        if (has_tables(c, d)) {
-            plan->warning =
-                "the policy applies to new tables; existing tables keep their retention";
-        }
-        return ERR_OK;
+        return replace_default(c, d, q, plan, e);
     }
     if (policy_is_separating(d)) {
         return link_policy(c, q, plan, e);

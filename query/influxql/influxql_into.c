@@ -153,6 +153,39 @@ static const bool *find_tags(struct sql_arena *a, const struct influxql_plan *pl
     return is_tag;
 }
 
+static const char *policy_of(const struct influxql_run *run, const struct influxql_source *source,
+                             const struct database *d)
+{
+    const char *policy = source->policy != NULL ? source->policy : run->policy;
+    return policy != NULL && policy[0] != '\0' ? policy : database_policy(d);
+}
+
+/* Fails if a source is the target's table under another policy's name. InfluxDB keeps the two apart,
+ * so the statement does not mean to replace its source. 'd' holds the target. */
+static void refuse_shared_table(struct influxql_run *run, struct sql_list sources,
+                                const struct influxql_source *target, const struct database *d)
+{
+    for (uint32_t i = 0; i < sources.count && sql_continue(run->context); i++) {
+        const struct influxql_source *source = sources.items[i];
+        struct sql_list found = {0};
+        if (source->subquery != NULL) {
+            refuse_shared_table(run, source->subquery->sources, target, d);
+        } else if (strcmp(policy_of(run, source, d), policy_of(run, target, d)) != 0) {
+            influxql_find_measurements(run, source, ACCESS_SELECT, &found);
+        }
+        for (uint32_t k = 0; k < found.count; k++) {
+            const struct influxql_measurement *m = found.items[k];
+            if (strcmp(m->table->database, d->name) == 0 &&
+                (target->name == NULL || strcmp(target->name, m->name) == 0)) {
+                sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                         "the result would overwrite its source, because the policies %.40s and "
+                         "%.40s share the table %.60s; write into another measurement",
+                         policy_of(run, source, d), policy_of(run, target, d), m->name);
+            }
+        }
+    }
+}
+
 const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan)
 {
     struct sql_context *c = run->context;
@@ -170,6 +203,7 @@ const char *influxql_into_database(struct influxql_run *run, const struct influx
     for (uint32_t i = 0; target->name == NULL && i < plan->sources.count; i++) {
         (void)sql_need_rights(c, ACCESS_INSERT, d->name, sql_name_at(plan->sources, i));
     }
+    refuse_shared_table(run, plan->statement->sources, target, d);
     return sql_failed(c) ? NULL : d->name;
 }
 
