@@ -431,7 +431,7 @@ static const struct cli_command commands[] = {
          "  JSON is an object, an array of objects, or JSON lines. The node maps it to rows as\n"
          "  it does over HTTP, and adds columns as needed. Without --time-column, the rows get\n"
          "  the time of the import. Besides, only --create, --tags, --tag-value, --time-zone,\n"
-         "  --time-format (an epoch), --clock-change, --round-time, --missing, --skip,\n"
+         "  --time-format, --clock-change, --round-time, --missing, --skip,\n"
          "  --keep-good-fields, --rejects and --max-rejects apply.\n"
          "\n"
          "  With --lines the node parses the lines as it does over HTTP, and creates tables and\n"

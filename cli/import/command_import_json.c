@@ -11,6 +11,7 @@
 #include "cli/import/import_sender.h"
 #include "cli/import/import_text.h"
 #include "cli/import/json_flags.h"
+#include "csv/time_text.h"
 #include "io/io_posix.h"
 #include "proto/influx/line_protocol.h"
 #include "proto/ingest/data_format.h"
@@ -46,9 +47,11 @@ static enum err_code put_time_flags(const struct flag_set *flags, struct buf *he
     const char *format = flag_text(flags, "time-format");
     const char *unit = import_unit_of(format);
     if (unit == NULL && strcmp(format, "rfc3339") != 0) {
-        return err_set(e, ERR_INVALID,
-                       "--time-format: with JSON, use epoch_s, epoch_ms, epoch_us or epoch_ns. "
-                       "Times in ISO 8601 need no format");
+        struct time_format checked;
+        if (time_text_format(format, &checked, e) != ERR_OK) {
+            return err_wrap(e, "--time-format");
+        }
+        unit = format;
     }
     wire_put_str(head, PB_WRITE_JSON_REQUEST_TIME_UNIT, unit == NULL ? "" : unit);
     if (flag_is_set(flags, "time-column")) {

@@ -128,6 +128,7 @@ struct json_column *json_columns_suffixed(struct json_columns *c, struct bytes n
 
 struct json_values {
     struct time_format time_format; /* its kind is TIME_AUTO, or the unit of numbers */
+    struct time_format date_format; /* the request's format of dates; TIME_AUTO: it names none */
     /* Nanoseconds per timestamp unit of a plain table; 0: the records go through SQL's row
      * writer. */
     int64_t unit_ns;

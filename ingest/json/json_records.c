@@ -85,7 +85,7 @@ struct json_position json_position_of(uint64_t position)
 
 /* --- opening and closing --- */
 
-static enum err_code read_unit(struct bytes name, enum time_kind *kind, struct err *e)
+static enum err_code read_format(struct bytes name, struct json_values *v, struct err *e)
 {
     static const char *const names[] = {[TIME_AUTO] = "",
                                         [TIME_EPOCH_S] = "s",
@@ -94,11 +94,26 @@ static enum err_code read_unit(struct bytes name, enum time_kind *kind, struct e
                                         [TIME_EPOCH_NS] = "ns"};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (bytes_equal(name, bytes_str(names[i]))) {
-            *kind = (enum time_kind)i;
+            v->time_format.kind = (enum time_kind)i;
             return ERR_OK;
         }
     }
-    return err_set(e, ERR_INVALID, "the unit of the times must be one of s, ms, us, ns");
+    char text[TIME_TEXT_PATTERN_SIZE] = "";
+    struct time_format format = {.kind = TIME_AUTO};
+    if (name.size < sizeof text) {
+        memcpy(text, name.data, name.size);
+    }
+    if (strlen(text) != name.size || time_text_format(text, &format, e) != ERR_OK) {
+        return err_set(e, ERR_INVALID,
+                       "the unit of the times must be one of s, ms, us, ns. A time format is ymd, "
+                       "dmy, mdy, serial, or a pattern such as %%d.%%m.%%Y");
+    }
+    if (format.kind <= TIME_EPOCH_NS) {
+        v->time_format.kind = format.kind;
+    } else {
+        v->date_format = format;
+    }
+    return ERR_OK;
 }
 
 static enum err_code open_zone(struct json_records *j, struct io *io, struct err *e)
@@ -142,8 +157,8 @@ enum err_code json_records_open(const struct json_request *request, struct io *i
     j->now_ns = now_ns;
     j->values.io = io;
     if (json_options_read(request, &j->values.options, e) != ERR_OK ||
-        read_unit(request->time_unit, &j->values.time_format.kind, e) != ERR_OK ||
-        open_zone(j, io, e) != ERR_OK || name_time(j, e) != ERR_OK) {
+        read_format(request->time_unit, &j->values, e) != ERR_OK || open_zone(j, io, e) != ERR_OK ||
+        name_time(j, e) != ERR_OK) {
         json_records_close(j);
         return ERR_INVALID;
     }
@@ -333,7 +348,8 @@ static bool takes_instant(const struct json_records *j, const struct json_member
         return t == NULL || !table_has_row_ids(t);
     }
     return table_time_unit_ns(t) != 0 &&
-           (m->kind >= JSON_KIND_STRING || j->values.time_format.kind != TIME_AUTO);
+           (m->kind >= JSON_KIND_STRING || j->values.time_format.kind != TIME_AUTO ||
+            j->values.date_format.kind > TIME_RFC3339);
 }
 
 static void note_fresh(struct json_records *j, struct json_column *c, enum sql_record_type type)

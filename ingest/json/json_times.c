@@ -68,6 +68,9 @@ static enum err_code read_date(struct json_values *v, enum time_kind kind, struc
 {
     struct time_format format = {
         .kind = kind, .zone = v->time_format.zone, .choice = v->options.clock_change};
+    if (kind == TIME_PATTERN) {
+        memcpy(format.pattern, v->date_format.pattern, sizeof format.pattern);
+    }
     enum err_code code = parse(v, &format, text, time_ns);
     if (code != ERR_STATE) {
         return code;
@@ -102,6 +105,26 @@ static bool may_be_basic_date(const struct json_values *v, struct bytes text)
            (ascii_starts_with(text, "19") || ascii_starts_with(text, "20"));
 }
 
+/* Reads the other common spellings. Each record stands alone, so its text must show the order of day
+ * and month. ERR_EXISTS: it does not. */
+static enum err_code read_written(struct json_values *v, struct bytes text, int64_t *time_ns)
+{
+    enum err_code found = ERR_INVALID;
+    for (enum time_kind kind = TIME_YMD; kind <= TIME_MDY; kind++) {
+        int64_t reading_ns = 0;
+        enum err_code code = read_date(v, kind, text, &reading_ns);
+        if (code == ERR_INVALID) {
+            continue;
+        }
+        if (found != ERR_INVALID && reading_ns != *time_ns) {
+            return ERR_EXISTS;
+        }
+        found = code;
+        *time_ns = reading_ns;
+    }
+    return found;
+}
+
 static enum err_code read_string(struct json_values *v, struct bytes text, int64_t *time_ns)
 {
     enum json_kind kind = JSON_KIND_WHOLE;
@@ -110,8 +133,12 @@ static enum err_code read_string(struct json_values *v, struct bytes text, int64
     if (code != ERR_INVALID) {
         return code;
     }
-    return json_stream_is_number(text, &kind) ? read_epoch(v, text, kind, time_ns)
-                                              : read_date(v, TIME_RFC3339, text, time_ns);
+    if (json_stream_is_number(text, &kind)) {
+        return read_epoch(v, text, kind, time_ns);
+    }
+    code = read_date(v, TIME_RFC3339, text, time_ns);
+    return code == ERR_INVALID && v->date_format.kind == TIME_AUTO ? read_written(v, text, time_ns)
+                                                                   : code;
 }
 
 enum err_code json_times_read(struct json_values *v, const struct json_member *m, int64_t *time_ns,
@@ -122,8 +149,23 @@ enum err_code json_times_read(struct json_values *v, const struct json_member *m
     if (code != ERR_OK) {
         return code;
     }
-    code = json_kind_is_number(m->kind) ? read_epoch(v, text, m->kind, time_ns)
-                                        : read_string(v, text, time_ns);
+    if (v->date_format.kind > TIME_RFC3339) {
+        code = read_date(v, v->date_format.kind, text, time_ns);
+        code = code == ERR_INVALID ? read_date(v, TIME_RFC3339, text, time_ns) : code;
+        if (code == ERR_INVALID) {
+            return err_set(e, code, "%s does not have the time format %s",
+                           csv_name_shown(m->value).text, time_text_format_name(&v->date_format));
+        }
+    } else {
+        code = json_kind_is_number(m->kind) ? read_epoch(v, text, m->kind, time_ns)
+                                            : read_string(v, text, time_ns);
+    }
+    if (code == ERR_EXISTS) {
+        return err_set(e, ERR_INVALID,
+                       "%s does not show the order of day and month: set time_format "
+                       "(--time-format) to dmy, mdy or ymd",
+                       csv_name_shown(m->value).text);
+    }
     if (code == ERR_OK) {
         return ERR_OK;
     }

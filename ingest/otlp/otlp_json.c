@@ -220,6 +220,22 @@ static bool read_word(struct bytes text, unsigned type, uint64_t *out)
            read_integer(text, type == SIGNED || type == SIGNED_FIXED, out);
 }
 
+/* Protobuf's JSON also allows the alphabet for URLs, and no padding. */
+static bool read_base64(struct bytes text, struct buf *out)
+{
+    struct buf standard = {0};
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t digit = text.data[i] == '-' ? (uint8_t)'+' : text.data[i];
+        buf_put_u8(&standard, digit == '_' ? (uint8_t)'/' : digit);
+    }
+    while (standard.size % 4 != 0) {
+        buf_put_u8(&standard, '=');
+    }
+    bool is_valid = secret_read_base64(buf_bytes(&standard), out);
+    buf_deinit(&standard);
+    return is_valid;
+}
+
 /* Encodes a scalar field. Zero is written too, because it may be a list item or select the member
  * of a oneof. */
 static bool put_scalar(struct translation *t, const struct field *f, struct bytes value)
@@ -228,7 +244,7 @@ static bool put_scalar(struct translation *t, const struct field *f, struct byte
     uint64_t word = 0;
     if (f->type == STRING || f->type == BASE64) {
         buf_reset(&t->decoded);
-        if (f->type == BASE64 && text.size > 0 && !secret_read_base64(text, &t->decoded)) {
+        if (f->type == BASE64 && text.size > 0 && !read_base64(text, &t->decoded)) {
             return false;
         }
         wire_put_item(&t->out, f->number, f->type == STRING ? text : buf_bytes(&t->decoded));

@@ -84,3 +84,11 @@ TEST(otlp_json, the_depth_is_limited)
     expect_point((const char *)point.data, ERR_INVALID, "more than 64 levels");
     buf_deinit(&point);
 }
+
+TEST(otlp_json, bytes_may_be_unpadded_or_in_the_alphabet_for_urls)
+{
+    expect_point("'attributes':[{'key':'k','value':{'bytesValue':'-_8'}}]", ERR_OK,
+                 "m|||{\"k\":\"+/8=\"} 0 0\n");
+    expect_point("'attributes':[{'key':'k','value':{'bytesValue':'a'}}]", ERR_INVALID,
+                 "bytesValue");
+}

@@ -312,6 +312,9 @@ enum err_code ingest_json_read_parameters(struct http_request *http, struct json
                                .time_field = bytes_str(ingest_parameter(http, "time")),
                                .time_unit = bytes_str(ingest_parameter(http, "precision")),
                                .time_zone = bytes_str(ingest_parameter(http, "time_zone"))};
+    if (r->time_unit.size == 0) {
+        r->time_unit = bytes_str(ingest_parameter(http, "time_format"));
+    }
     for (enum json_option i = 0; i < JSON_OPTION_COUNT; i++) {
         const char *value = http_request_parameter(http, json_option_name(i));
         r->options[i] = value == NULL ? (struct bytes){0} : bytes_str(value);
