@@ -268,6 +268,7 @@ static bool is_left_out(const struct line_batch *b, const struct table *t, int64
 static enum err_code convert_time(const struct line_batch *b, const struct line_table *t,
                                   int64_t written, int64_t *time, struct err *e)
 {
+    written = b->options.guesses_unit ? line_value_guess_ns(written) : written;
     enum err_code code = line_value_time(written, b->options.unit_ns, t->unit_ns, time, e);
     return code == ERR_OK && b->options.future.refuses
                ? future_rule_check(&b->options.future, *time, t->unit_ns, e)

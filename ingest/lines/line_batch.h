@@ -65,10 +65,11 @@ struct line_span {
 
 struct line_options {
     struct bytes database;
-    int64_t unit_ns; /* unit of the timestamps in the lines */
-    int64_t now_ns;  /* since 1970 UTC; for lines without a time, truncated to the unit */
-    bool create;     /* create missing databases, tables, columns and tags */
-    size_t size_max; /* approximate size limit of a write request; 0: the size of a log entry */
+    int64_t unit_ns;   /* unit of the timestamps in the lines */
+    int64_t now_ns;    /* since 1970 UTC; for lines without a time, truncated to the unit */
+    bool guesses_unit; /* the timestamps pass through line_value_guess_ns(); unit_ns is 1 */
+    bool create;       /* create missing databases, tables, columns and tags */
+    size_t size_max;   /* approximate size limit of a write request; 0: the size of a log entry */
     struct series_limits series_limits; /* zeros: the defaults */
     struct future_rule future;
     struct overlap_rule overlap;

@@ -127,6 +127,15 @@ int64_t line_value_unit(uint32_t precision)
     return precision == 9 ? 1 : precision == 6 ? 1000 : 1000000;
 }
 
+int64_t line_value_guess_ns(int64_t time)
+{
+    const int64_t microseconds_end = INT64_C(5000000000000000);
+    for (int i = 0; i < 3 && time > -microseconds_end && time < microseconds_end; i++) {
+        time *= 1000;
+    }
+    return time;
+}
+
 enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns, int64_t *out,
                               struct err *e)
 {

@@ -29,6 +29,8 @@ MUST_CHECK enum err_code line_value_convert(enum value_type type, uint32_t size_
 
 /* Returns the nanoseconds per time unit at the given precision. */
 int64_t line_value_unit(uint32_t precision);
+/* Converts a time to nanoseconds, from the unit that InfluxDB 3 infers from its size. */
+int64_t line_value_guess_ns(int64_t time);
 /* Converts a time from 'unit_ns' to the table's unit. ERR_RANGE: it overflows. ERR_INVALID: the
  * conversion would be inexact. */
 MUST_CHECK enum err_code line_value_time(int64_t time, int64_t unit_ns, int64_t table_unit_ns,

@@ -16,6 +16,7 @@ void http_influx_query(struct http_request *r, struct bytes body, void *context)
 void http_influx_list_buckets(struct http_request *r, struct bytes body, void *context);
 void http_influx_create_bucket(struct http_request *r, struct bytes body, void *context);
 void http_influx_list_orgs(struct http_request *r, struct bytes body, void *context);
+void http_influx_refuse_v3(struct http_request *r, struct bytes body, void *context);
 void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *context);
 
 void http_prometheus_read(struct http_request *r, struct bytes body, void *context);

@@ -149,6 +149,15 @@ void http_influx_refuse_flux(struct http_request *r, struct bytes body, void *co
                         "Flux is not supported: send InfluxQL to /query, or use SQL");
 }
 
+void http_influx_refuse_v3(struct http_request *r, struct bytes body, void *context)
+{
+    (void)body;
+    (void)context;
+    http_request_refuse(r, HTTP_BAD_REQUEST,
+                        "the query routes of InfluxDB 3 are not supported: send InfluxQL to "
+                        "/query, and SQL to /api/v1/sql or through a PostgreSQL driver");
+}
+
 static void create_bucket(struct sql_language_call *call)
 {
     struct influx_query q;

@@ -190,12 +190,32 @@ static bool has_only_writes(const struct ingest *in)
            line_batch_counts(in->batch)->refused == 0;
 }
 
+/* Fails unless the parse has checked and accepted every line of the request. */
+static enum err_code check_all_lines(const struct ingest *in, struct err *e)
+{
+    const struct line_counts *counts = line_batch_counts(in->batch);
+    size_t spans = 0;
+    (void)line_batch_spans(in->batch, &spans);
+    if (counts->refused > 0) {
+        return err_set(e, ERR_INVALID,
+                       "parsing failed for write_lp endpoint, so no line is stored: %s",
+                       counts->reason.text);
+    }
+    return spans == 0 && counts->size == in->request.text.size
+               ? ERR_OK
+               : err_set(e, ERR_INVALID,
+                         "no line is stored, because accept_partial=false needs plain tables and "
+                         "at most %d MiB of rows: leave it out, or use a transaction in SQL",
+                         LINE_BATCH_SIZE / LIMIT_MIB);
+}
+
 static enum ingest_state state_after_parsing(struct ingest *in)
 {
     if (in->body == BODY_PREPARED && in->freshness == CATALOG_MAY_LAG && !has_only_writes(in)) {
         return CATCHING_UP;
     }
-    if (in->err.code != ERR_OK) {
+    if (in->err.code != ERR_OK || (in->request.refuses_partial && !in->may_have_stored &&
+                                   check_all_lines(in, &in->err) != ERR_OK)) {
         return FAILING;
     }
     if (in->request.is_gated) {
@@ -540,6 +560,7 @@ static enum ingest_state insert_records(struct ingest *in)
                                          .client = client_of(c),
                                          .database = in->options.database,
                                          .unit_ns = in->options.unit_ns,
+                                         .guesses_unit = in->options.guesses_unit,
                                          .now_ns = in->options.now_ns,
                                          .catalog = in->catalog,
                                          .series_limits = &in->options.series_limits,

@@ -98,6 +98,8 @@ struct ingest_request {
     unsigned group_shift;
     /* Mask of write_reason_bit(): every stored record is counted as doubtful for these reasons. */
     uint32_t doubts;
+    bool guesses_unit;    /* as in struct line_options */
+    bool refuses_partial; /* a refused line fails the request before any line is stored */
     bool is_gated;
     bool needs_session; /* call parse() even if no span of the text is left for it */
 };
@@ -147,6 +149,8 @@ const char *ingest_parameter(struct http_request *r, const char *name);
 MUST_CHECK enum err_code ingest_json_read_parameters(struct http_request *http,
                                                      struct json_request *r, struct err *e);
 
+/* The handler of POST /api/v3/write_lp. */
+void ingest_lines_post_v3(struct http_request *http, struct bytes body, void *service);
 /* The handlers of Data.WriteRows, Data.WriteJson and POST /api/v1/json. */
 void ingest_rows_serve(struct grpc_call *grpc, struct bytes message, void *service);
 void ingest_json_serve(struct grpc_call *grpc, struct bytes message, void *service);

@@ -99,6 +99,7 @@ void ingest_start(struct service *s, const struct ingest_request *request)
     ingest_refusals_share(&in->refusals, request->group_count, request->group_shift);
     in->options = (struct line_options){.database = request->database,
                                         .unit_ns = request->unit_ns,
+                                        .guesses_unit = request->guesses_unit,
                                         .now_ns = request->now_ns,
                                         .source = request->source,
                                         .refused = note_refusal,

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Line protocol ingest: parses the parameters and builds the responses of POST /write, POST
- * /api/v2/write and the gRPC method Data.WriteLines. */
+ * /api/v2/write, POST /api/v3/write_lp and the gRPC method Data.WriteLines. */
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/text/ascii.h"
+#include "base/text/json_writer.h"
 #include "node/access/line_rights.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/line_records.h"
@@ -12,7 +14,7 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "tsdb/catalog/catalog.h"
 
-enum { HTTP_ERROR_SIZE = ERR_TEXT_SIZE + 160 };
+enum { HTTP_ERROR_SIZE = ERR_TEXT_SIZE + 160, QUOTED_SIZE_MAX = 256 };
 
 /* --- responses --- */
 
@@ -270,6 +272,108 @@ void service_http_write(struct http_request *r, struct bytes body, void *context
     }
     ingest_start(s, &request);
 }
+
+/* --- InfluxDB 3 --- */
+
+/* Removes the first line from 'text', and returns it. */
+static struct bytes take_line(struct bytes *text)
+{
+    const uint8_t *end = text->size > 0 ? memchr(text->data, '\n', text->size) : NULL;
+    struct bytes line = bytes_of(text->data, end != NULL ? (size_t)(end - text->data) : text->size);
+    size_t taken = line.size + (end != NULL ? 1 : 0);
+    *text = bytes_of(text->data + taken, text->size - taken);
+    return line;
+}
+
+static void put_refused_lines(struct json_writer *j, const struct ingest_report *report)
+{
+    struct bytes text = report->request->text;
+    struct bytes line = bytes_str("");
+    uint64_t number = 0;
+    for (size_t i = 0; i < report->refusal_count; i++) {
+        for (; number < report->refusals[i].position; number++) {
+            line = take_line(&text);
+        }
+        json_begin_object(j);
+        json_put_str(j, "error_message", i == 0 ? reason_of(report) : report->refusals[i].reason);
+        json_put_uint(j, "line_number", number);
+        json_key(j, "original_line");
+        json_text(j,
+                  bytes_of(line.data, line.size < QUOTED_SIZE_MAX ? line.size : QUOTED_SIZE_MAX));
+        json_end(j);
+    }
+}
+
+static void answer_v3(struct call *c, const struct ingest_report *report)
+{
+    if (report->refused_count == 0 || !call_is_open(c)) {
+        answer(c, report);
+        return;
+    }
+    ingest_put_losses(c, report);
+    warn_of_other_policy(c, report);
+    struct buf body = {0};
+    struct json_writer j = {.out = &body};
+    json_begin_object(&j);
+    /* InfluxDB's clients recognize this exact wording. */
+    json_put_str(&j, "error", "partial write of line protocol occurred");
+    json_key(&j, "data");
+    json_begin_array(&j);
+    put_refused_lines(&j, report);
+    json_end(&j);
+    json_end(&j);
+    call_answer(c, HTTP_BAD_REQUEST, "application/json", buf_bytes(&body));
+    buf_deinit(&body);
+}
+
+static enum err_code read_v3_parameters(struct service *s, struct ingest_request *r, struct err *e)
+{
+    static const char *const units[][2] = {
+        {"second", "s"}, {"millisecond", "ms"}, {"microsecond", "us"}, {"nanosecond", "ns"}};
+    struct bytes partial = bytes_str(ingest_parameter(r->http, "accept_partial"));
+    bool accepts_partial = true;
+    if (partial.size > 0 && !ascii_read_bool(partial, &accepts_partial)) {
+        return err_set(e, ERR_INVALID, "accept_partial must be true or false");
+    }
+    r->refuses_partial = !accepts_partial;
+    const char *precision = ingest_parameter(r->http, "precision");
+    for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
+        if (strcmp(precision, units[i][0]) == 0 || strcmp(precision, units[i][1]) == 0) {
+            return make_request(s, bytes_str(units[i][1]), r, e);
+        }
+    }
+    r->guesses_unit = true;
+    return precision[0] == '\0' || strcmp(precision, "auto") == 0
+               ? make_request(s, bytes_str("ns"), r, e)
+               : err_set(e, ERR_INVALID,
+                         "the precision must be one of auto, second, millisecond, microsecond, "
+                         "nanosecond");
+}
+
+void ingest_lines_post_v3(struct http_request *http, struct bytes body, void *service)
+{
+    static const struct ingest_protocol protocol = {.route = route,
+                                                    .check_rights = check_rights,
+                                                    .parse = parse,
+                                                    .answer = answer_v3,
+                                                    .fail = fail};
+    struct ingest_request request = {
+        .http = http, .text = body, .addressed.parent = bytes_str(ingest_parameter(http, "db"))};
+    (void)policy_link_read(request.addressed.parent, &request.addressed);
+    request.database = request.addressed.parent;
+    struct err e;
+    if (!service_http_is_ready(service, http)) {
+        return;
+    }
+    if (read_v3_parameters(service, &request, &e) != ERR_OK) {
+        http_request_refuse(http, http_status_of_err(e.code), e.text);
+        return;
+    }
+    request.protocol = &protocol;
+    ingest_start(service, &request);
+}
+
+/* --- gRPC --- */
 
 static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *context)
 {

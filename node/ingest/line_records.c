@@ -3,6 +3,7 @@
 #include "node/ingest/line_records.h"
 
 #include "base/mem.h"
+#include "ingest/lines/line_value.h"
 #include "proto/influx/line_protocol.h"
 
 /* Doubled, because a line may repeat a field. */
@@ -85,12 +86,13 @@ static bool parse_line(struct ingest_records *r, struct parsed_line *p, struct l
         ingest_records_refuse(r, reader->number, count, e.text);
         return true;
     }
+    int64_t time = r->options.guesses_unit ? line_value_guess_ns(reader->time) : reader->time;
     return ingest_records_add(r, &(struct sql_record){.position = reader->number,
                                                       .table = table,
                                                       .values = p->values,
                                                       .value_count = p->count,
                                                       .has_time = reader->has_time,
-                                                      .time = reader->time});
+                                                      .time = time});
 }
 
 void line_records_parse(struct ingest_records *r, struct bytes text, const struct line_span *spans,
