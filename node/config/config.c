@@ -11,6 +11,7 @@
 #include "base/text/toml.h"
 #include "io/object_url.h"
 #include "node/config/config_option.h"
+#include "node/config/misplaced_setting.h"
 #include "node/config/restore_flags.h"
 #include "promql/thanos/thanos_api.h"
 #include "rpc/net_address.h"
@@ -90,6 +91,9 @@ static enum err_code take_flag(const struct config_input *input, int *at, struct
     const struct config_option *options = config_options(&count);
     size_t option = config_option_find(name);
     if (option == count) {
+        if (misplaced_setting_refuse(bytes_str(name), e) != ERR_OK) {
+            return err_wrap(e, "unknown flag --%s", name);
+        }
         return err_set(e, ERR_INVALID, "unknown flag --%s%s", name,
                        guess_text(name, "--", false, guess));
     }
@@ -142,6 +146,10 @@ static enum err_code check_unknown_variable(const char *name, struct err *e)
         }
     }
     const char *guess = config_option_guess(name + sizeof prefix - 1, names, count);
+    if (guess != NULL &&
+        misplaced_setting_refuse(bytes_str(name + sizeof prefix - 1), e) != ERR_OK) {
+        return err_wrap(e, "unknown variable %s", name);
+    }
     return guess == NULL ? ERR_OK
                          : err_set(e, ERR_INVALID, "unknown variable %s: did you mean %s%s?", name,
                                    prefix, guess);
@@ -219,11 +227,13 @@ static enum err_code value_text(const struct config_option *option, const struct
         buf_printf(text, "%s", entry->boolean ? "true" : "false");
         break;
     case TOML_ARRAY:
-        if (option->kind != OPTION_PEERS && option->kind != OPTION_HOSTS &&
-            option->kind != OPTION_RECEIVERS) {
+        if (strstr(config_option_value_name(option), ",...") == NULL) {
             return err_set(e, ERR_INVALID, "expected one value, not an array");
         }
         for (size_t i = 0; i < entry->item_count; i++) {
+            if (option->kind == OPTION_TEXT && strchr(entry->items[i], ',') != NULL) {
+                return err_set(e, ERR_INVALID, "an item of this list cannot contain a comma");
+            }
             buf_printf(text, "%s%s", i == 0 ? "" : ",", entry->items[i]);
         }
         break;
@@ -238,6 +248,9 @@ static enum err_code take_entry(const struct toml_entry *entry, struct config *c
     const struct config_option *options = config_options(&count);
     size_t at = config_option_find(entry->key);
     if (at == count || options[at].flag_only) {
+        if (misplaced_setting_refuse(bytes_str(entry->key), e) != ERR_OK) {
+            return err_wrap(e, "line %u: unknown key '%s'", entry->line, entry->key);
+        }
         char guess[FLAG_SIZE_MAX];
         return err_set(e, ERR_INVALID, "line %u: unknown key '%s'%s", entry->line, entry->key,
                        guess_text(entry->key, "", true, guess));

@@ -19,7 +19,7 @@ static const char head[] =
     "\n"
     "A flag such as `--data-dir` is also the variable `TIDEMARK_DATA_DIR`, and the key `data-dir`\n"
     "of the TOML file named by `--config` or `TIDEMARK_CONFIG`. A flag overrides a variable, and\n"
-    "a variable overrides the file.\n"
+    "a variable overrides the file. In the file, a list is an array or a string with commas.\n"
     "These two commands start the same node:\n"
     "\n"
     "```sh\n"

@@ -22,6 +22,7 @@
 #include "io/fatal_signal.h"
 #include "io/private_tmp.h"
 #include "node/archive/restore.h"
+#include "node/config/misplaced_setting.h"
 #include "node/config/restore_flags.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
@@ -155,7 +156,7 @@ static void check_credentials(const struct s3_sources *sources, struct log *log)
     s3_config_close(config);
 }
 
-static int run(const struct config *config, struct io *io, const char *notify_socket)
+static int run(const struct config *config, struct io *io, const struct host_program *program)
 {
     struct log log = {
         .level = config->log_level,
@@ -169,12 +170,13 @@ static int run(const struct config *config, struct io *io, const char *notify_so
                                    .log = &log,
                                    .io = io,
                                    .s3_sources = s3_sources_of(config, io),
-                                   .notify_socket = notify_socket};
+                                   .notify_socket = notify_socket_of(program->environment)};
     ignore_signals();
     fatal_signal_install(&log);
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);
     host_limits_raise_files(&log);
+    misplaced_setting_warn((const char *const *)program->environment, &log);
     if (config_is_hidden_from_clients(config)) {
         log_warn(&log, "node", "hidden-from-clients",
                  "client=%s reason=\"clients on other machines cannot reach this address; set "
@@ -215,7 +217,7 @@ static int open_and_run(const struct host_program *program, const struct config 
         (void)fprintf(stderr, "tidemarkd: %s\n", e.text);
         return HOST_PROGRAM_FAILED;
     }
-    return run(config, io, notify_socket_of(program->environment));
+    return run(config, io, program);
 }
 
 static int print_and_free(struct buf *text)
