@@ -38,6 +38,7 @@ cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_COD
     ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(descriptors operations/descriptors.py)
+cluster_python_test(option_sources operations/option_sources.py)
 cluster_python_test(shared_address operations/shared_address.py)
 cluster_python_test(doctor operations/doctor.py CLASSES Secured)
 cluster_python_test(doctor operations/doctor.py LABELS nightly CLASSES Faults ThrottledLink)
@@ -121,6 +122,7 @@ cluster_c_test(cluster-tests.lines ingest/lines.c BUSY SKIP_TEXT)
 cluster_python_test(http_files ingest/http_files.py)
 cluster_python_test(import_tables ingest/import_tables.py)
 cluster_python_test(json_tables ingest/json_tables.py SKIP_CODE)
+cluster_python_test(json_time_formats ingest/json_time_formats.py)
 cluster_python_test(line_tables ingest/line_tables.py SKIP_CODE)
 cluster_python_test(mqtt ingest/mqtt.py SKIP_CODE CLASSES Messages Limits Connections Faults)
 cluster_python_test(ordinary.clients ingest/ordinary_clients.py)
@@ -136,6 +138,7 @@ cluster_python_test(influx_copy influx/influx_copy.py SKIP_TEXT LABELS nightly T
 cluster_python_test(continuous_queries influx/continuous_queries.py CLASSES Statements)
 cluster_python_test(continuous_queries influx/continuous_queries.py SKIP_TEXT CLASSES Comparison)
 cluster_python_test(continuous_queries influx/continuous_queries.py LABELS nightly CLASSES Expiry)
+cluster_python_test(influx_v3 influx/influx_v3.py)
 cluster_python_test(influx_policies influx/influx_policies.py)
 cluster_python_test(influxdb influx/influx_writes.py SKIP_TEXT CLASSES Inputs Comparison)
 cluster_python_test(influxql influx/influxql.py CLASSES Tables)
@@ -159,7 +162,16 @@ foreach(name promql_suite promql_compliance)
         LABELS nightly TIMEOUT 3600)
 endforeach()
 
+# Real collectors. scripts/nightly builds them.
+cluster_python_test(collectors collectors/test_failover.py SERIAL SKIP_TEXT LABELS nightly
+    CLASSES Transfers Kills)
+cluster_python_test(collectors collectors/test_telegraf.py SKIP_TEXT LABELS nightly
+    CLASSES History Settings)
+
 # SQL
+cluster_python_test(sql.pairs sql/statement_pairs.py SKIP_CODE)
+cluster_python_test(sql.pairs.full sql/statement_pairs.py BUSY SKIP_CODE LABELS nightly
+    ENVIRONMENT TIDEMARK_ROUNDS=full)
 cluster_python_test(seeds sql/seeds.py BUSY SKIP_CODE)
 cluster_python_test(sql.bank sql/sql_bank.py BUSY LONG SKIP_CODE)
 cluster_python_test(sql.constraints sql/sql_constraints.py BUSY SKIP_CODE)
@@ -235,6 +247,8 @@ cluster_python_test(console_large console/console_data.py BUSY SKIP_CODE LOCK ho
 
 # The manual: the demo and the SQL examples run, and the list of metrics is that of a node.
 cluster_python_test(demo manual/demo_keep.py BUSY TIMEOUT 300)
+cluster_python_test(manual.shard manual/adding_a_shard.py BUSY SKIP_TEXT LABELS nightly)
+cluster_python_test(grafana_files collectors/test_grafana_files.py)
 cluster_python_test(manual.sql manual/manual_sql.py)
 cluster_python_test(manual.metrics ../scripts/generate/metrics-page ARGS --check)
 

@@ -8,6 +8,7 @@
 # The web console:         http://127.0.0.1:8080/console/ (n2: 8081, n3: 8082)
 # With a broker and simulated devices: docker-compose --profile devices up -d
 # With Prometheus and a node exporter: docker-compose --profile prometheus up -d
+# With those two and Grafana:          docker-compose --profile grafana up -d
 # With a daily backup:                 docker-compose --profile backup up -d
 # No "name:" and no "start_interval:", which docker-compose 1.29 does not know.
 
@@ -19,6 +20,8 @@ x-environment: &environment
   # The three nodes share the machine. TIDEMARK_MEMORY in your shell sets a size instead.
   TIDEMARK_MEMORY_PERCENT: 25
   TIDEMARK_MEMORY:
+  # Grafana passes on headers of the browser.
+  TIDEMARK_HTTP_HOSTS: nodes
   TIDEMARK_LOG_LEVEL: ${TIDEMARK_LOG_LEVEL:-info}
 
 x-node: &node
@@ -161,7 +164,7 @@ services:
 
   prometheus:
     <<: *side-service
-    profiles: [prometheus]
+    profiles: [prometheus, grafana]
     build: &prometheus-build
       context: prometheus
       args:
@@ -174,9 +177,52 @@ services:
 
   node-exporter:
     <<: *side-service
-    profiles: [prometheus]
+    profiles: [prometheus, grafana]
     build: *prometheus-build
     command: [prometheus-node-exporter]
+
+  grafana:
+    <<: *side-service
+    profiles: [grafana]
+    image: ${GRAFANA_IMAGE:-grafana/grafana:12.2.0}
+    environment:
+      <<: &grafana-login
+        GRAFANA_DATABASE: ${GRAFANA_DATABASE:-defaultdb}
+        GRAFANA_PASSWORD: ${GRAFANA_PASSWORD:-}
+      TIDEMARK_URL: http://nodes:8080
+      TIDEMARK_SQL_ADDRESS: nodes:26257
+    ports:
+      - "127.0.0.1:${TIDEMARK_GRAFANA_PORT:-3000}:3000"
+    depends_on:
+      grafana-setup:
+        condition: service_completed_successfully
+    tmpfs:
+      - /tmp
+    volumes:
+      - grafana:/var/lib/grafana
+      - ./grafana/datasources.yaml:/etc/grafana/provisioning/datasources/tidemark.yaml:ro
+      - ./grafana/dashboards.yaml:/etc/grafana/provisioning/dashboards/tidemark.yaml:ro
+      - ./monitoring/dashboard.json:/etc/grafana/tidemark/dashboard.json:ro
+
+  grafana-setup:
+    <<: *side-service
+    profiles: [grafana]
+    image: ${TIDEMARK_IMAGE:-tidemark}
+    restart: "no"
+    entrypoint: [sh, /setup]
+    environment:
+      <<: *grafana-login
+      TIDEMARK_ENDPOINTS: n1:7070,n2:7070,n3:7070
+      # An admin, if the cluster has users.
+      TIDEMARK_USER:
+      TIDEMARK_PASSWORD:
+    depends_on:
+      n1:
+        condition: service_healthy
+    healthcheck:
+      disable: true
+    volumes:
+      - ./grafana/setup:/setup:ro
 
   # Backs up, verifies and prunes at its start and then once a day. It repeats a failed run soon.
   backup:
@@ -217,6 +263,7 @@ services:
 volumes:
   backup:
   broker:
+  grafana:
   prometheus:
   subscriber:
   n1:

@@ -126,8 +126,9 @@ PARTS = [
              simulate(max(3, SIM_SEEDS / 150), SIM_SEEDS or 300,
                       {"": SIM_SEEDS or 6000, "--nodes 1": (SIM_SEEDS or 6000) // 4 + 1})]),
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
-         ["scripts/build-go-peers duckdb prometheus otel-sender", *build_with_releases("dev")],
-         [tests(22, 30, ctest("dev", "-L nightly"))]),
+         ["scripts/build-go-peers duckdb prometheus otel-sender collectors",
+          *build_with_releases("dev")],
+         [tests(30, 30, ctest("dev", "-L nightly"))]),
     Part("clients", "the client-side tests of release 0.4.0", build("dev"), [
         tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,

@@ -134,7 +134,8 @@ def serve(ports: list[int]) -> None:
                 print(flush=True)
             else:
                 return
-        for way in [way for way in ways.values() if not way.deliver()]:
+        breaks = settings.pop("breaks", False)
+        for way in [way for way in ways.values() if breaks or not way.deliver()]:
             for end in (way.source, way.target):
                 ways.pop(end, None)
                 end.close()
@@ -165,6 +166,9 @@ class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
     def cut(self, links: Sequence[tuple[int, str]]) -> None:
         """Silences the connections that each process id dials to its target, and no others."""
         self.configure(cuts=[(pid, int(target.rpartition(":")[2])) for pid, target in links])
+
+    def break_connections(self) -> None:
+        self.configure(breaks=True)
 
     def peer_flags(self, i: int) -> list[str]:
         return [f"--peers={','.join(self.addresses)}", f"--advertise-peer={self.addresses[i]}"]

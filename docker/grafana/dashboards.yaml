@@ -1,0 +1,8 @@
+# SPDX-License-Identifier: Apache-2.0
+apiVersion: 1
+
+providers:
+  - name: Tidemark
+    type: file
+    options:
+      path: /etc/grafana/tidemark
