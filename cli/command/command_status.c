@@ -35,6 +35,7 @@ static const char *role_name(Tidemark__V1__Role role)
         [TIDEMARK__V1__ROLE__ROLE_REPAIRING] = "repairing",
         [TIDEMARK__V1__ROLE__ROLE_SPARE] = "spare",
         [TIDEMARK__V1__ROLE__ROLE_UNREACHABLE] = "unreachable",
+        [TIDEMARK__V1__ROLE__ROLE_FENCED] = "fenced",
     };
     bool known = role >= 0 && (size_t)role < sizeof names / sizeof names[0];
     return known ? names[role] : "?";

@@ -73,6 +73,7 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "ReplaceNode": ({"name": "none"}, ADMIN, ("NOT_FOUND", "UNAVAILABLE")),
     "TransferLeadership": ({"name": "none"}, ADMIN, "NOT_FOUND"),
     "Acknowledge": ({}, ADMIN, "OK"),
+    "Recover": ({}, ADMIN, "OK"),
     "Checkpoint": ({}, ADMIN, ("OK", "UNAVAILABLE")),
     "Backup": ({"index_min": 1 << 40}, ADMIN, "UNAVAILABLE"),
     "RecordBackup": ({}, ADMIN, "INVALID_ARGUMENT"),

@@ -53,6 +53,16 @@ groups:
             Acknowledged writes may be missing. Follow "Two histories" in docs/lost-writes.md, then
             run "tidemark node acknowledge".
 
+      - alert: TidemarkFenced
+        # doctor: 100
+        expr: tidemark_fenced == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is fenced, because a recovery has replaced its cluster"
+          description: >-
+            It may have writes that the new cluster lacks. Fetch them as docs/disaster-recovery.md
+            describes, then run "tidemark node rejoin".
+
       - alert: TidemarkClockHeld
         expr: tidemark_clock_held_seconds > 0
         for: 2m

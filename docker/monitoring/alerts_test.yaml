@@ -70,6 +70,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkContradiction", instance="bad"}', value: 1}
 
+  # A fenced node, at once.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_fenced{instance="bad"}', values: 0 1}
+      - {series: 'tidemark_fenced{instance="good"}', values: 0 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="TidemarkFenced", instance="bad"}', value: 1}
+
   # Clocks that stay wrong.
   - interval: 1m
     input_series:

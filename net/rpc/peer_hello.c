@@ -23,11 +23,13 @@ void peer_hello_encode(const struct peer_hello *h, struct buf *out)
     wire_put_uint(out, 11, h->known_counter);
     wire_put_uint(out, 12, h->cluster_version_min);
     wire_put_uint(out, 13, h->cluster_version_max);
+    succession_notice_put(out, 14, &h->notice);
 }
 
 enum err_code peer_hello_decode(struct bytes b, struct peer_hello *out, struct err *e)
 {
     *out = (struct peer_hello){0};
+    struct bytes notice = {0};
     const struct wire_target fields[] = {
         wire_to_uint32(1, &out->protocol),
         wire_to_fixed64(2, &out->cluster_id),
@@ -42,9 +44,10 @@ enum err_code peer_hello_decode(struct bytes b, struct peer_hello *out, struct e
         wire_to_uint(11, &out->known_counter),
         wire_to_uint32(12, &out->cluster_version_min),
         wire_to_uint32(13, &out->cluster_version_max),
+        wire_to_bytes(14, &notice),
     };
     /* Unknown fields, which later versions may add, are ignored. */
-    if (!WIRE_READ(b, fields)) {
+    if (!WIRE_READ(b, fields) || !succession_notice_read(notice, &out->notice)) {
         return err_set(e, ERR_CORRUPT, "not a Hello");
     }
     if (out->directory_id == 0) {
@@ -72,6 +75,7 @@ void peer_welcome_encode(const struct peer_welcome *w, struct buf *out)
     wire_put_fixed64(out, 11, w->refusal.nonce);
     wire_put_uint(out, 12, w->duplicate ? 1 : 0);
     wire_put_uint(out, 13, w->refusal.unproven ? 1 : 0);
+    succession_notice_put(out, 14, &w->refusal.notice);
 }
 
 /* Copies the reason text. A long text is truncated, and never makes the message invalid. */
@@ -126,6 +130,11 @@ static enum err_code read_welcome_field(struct cursor *c, const struct wire_fiel
         break;
     case 13:
         w->refusal.unproven = wire_bool(c, f);
+        break;
+    case 14:
+        if (!succession_notice_read(wire_bytes(c, f), &w->refusal.notice)) {
+            c->bad = true;
+        }
         break;
     default:
         break; /* ignore fields of later versions */

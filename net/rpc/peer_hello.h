@@ -12,6 +12,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "base/limits.h"
+#include "proto/succession_notice.h"
 
 enum { PEER_PROTOCOL = 1, PEER_VERSION_SIZE_MAX = 63 };
 
@@ -30,6 +31,7 @@ struct peer_hello {
     /* The cluster versions that the program supports. 0: not sent, as by release 0.1.0. */
     uint32_t cluster_version_min;
     uint32_t cluster_version_max;
+    struct succession_notice notice; /* of the newest recovery that the node knows */
 };
 
 /* Why a hello was not accepted. */
@@ -45,6 +47,7 @@ struct peer_refusal {
     uint64_t directory_id;
     uint64_t start_counter;
     uint64_t nonce;
+    struct succession_notice notice; /* that of the refusing node */
 };
 
 struct peer_welcome {

@@ -4,6 +4,7 @@
 
 #include "node/member/member.h"
 #include "node/member/member_current.h"
+#include "node/member/membership/member_fence.h"
 #include "tsdb/access/access.h"
 
 bool access_gate_expects_users(const struct access_gate *g)
@@ -47,13 +48,18 @@ enum err_code access_gate_check(struct access_gate *g, const struct member *m, b
     }
     struct access *a = member_access(m);
     const struct tsdb *db = member_tsdb(m);
+    /* A fenced node learns nothing more, so the users in its log decide. One that was fenced while
+     * it joined may have too little of that log. */
+    bool is_final = member_fence_is_readable(m) &&
+                    ((a != NULL && access_has_users(a)) ||
+                     (!access_gate_expects_users(g) && member_was_member_before(m)));
     struct access_gate_facts facts = {
         .has_users = a != NULL && access_has_users(a),
-        .caught_up = g->caught_up || member_has_caught_up(m),
+        .caught_up = g->caught_up || member_has_caught_up(m) || is_final,
         .joined_before = g->caught_up || member_has_joined_before(m),
         .supports_users =
             db == NULL || tsdb_cluster_version(db) >= command_cluster_version(COMMAND_ACCESS),
-        .age_ms = member_age_ms(m),
+        .age_ms = is_final ? 0 : member_age_ms(m),
     };
     access_unref(a);
     return access_gate_judge(g, &facts, stale, e);

@@ -62,6 +62,7 @@ static const struct request_rule rules[] = {
     {ADMIN("ReplaceNode"), ADMIN_CHANGE("change the members")},
     {ADMIN("TransferLeadership"), ADMIN_CHANGE("transfer leadership")},
     {ADMIN("Acknowledge"), ADMIN_CHANGE("acknowledge a report"), .diagnostic = true},
+    {ADMIN("Recover"), .need = NEED_ADMIN, .action = "recover a cluster", .diagnostic = true},
     {ADMIN("Checkpoint"), .need = NEED_BACKUP, .action = "start a checkpoint", .changes = true},
     {ADMIN("FinalizeUpgrade"), ADMIN_CHANGE("finalize an upgrade")},
     {ADMIN("Backup"), .need = NEED_BACKUP, .action = "make a backup", .stale = true},

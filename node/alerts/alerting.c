@@ -175,6 +175,11 @@ void alerting_close(struct alerting *a)
     net_loop_close(&a->loop);
 }
 
+bool alerting_has_receivers(const struct alerting *a)
+{
+    return a->receivers->count > 0;
+}
+
 const char *alerting_warning(const struct alerting *a)
 {
     return a != NULL && receiver_survey_differs(a->survey)

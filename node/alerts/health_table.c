@@ -20,6 +20,11 @@ const struct health_check health_checks[] = {
      "Acknowledged writes may be missing. Follow \"Two histories\" in docs/lost-writes.md, then "
      "run \"tidemark node acknowledge\".",
      .for_ms = 0, .terms = {{"tidemark_contradiction", "", 0, ' ', "", '=', 1.0}}, .rank = 110},
+    {"TidemarkFenced", "critical",
+     "{{ $labels.instance }} is fenced, because a recovery has replaced its cluster",
+     "It may have writes that the new cluster lacks. Fetch them as docs/disaster-recovery.md "
+     "describes, then run \"tidemark node rejoin\".",
+     .for_ms = 0, .terms = {{"tidemark_fenced", "", 0, ' ', "", '=', 1.0}}, .rank = 100},
     {"TidemarkClockHeld", "warning", "The clock of {{ $labels.instance }} has jumped ahead",
      "Expiry does not follow the clock. Correct it, or run \"SELECT accept_clock()\" if it is "
      "right. See docs/reference/clocks.md.",

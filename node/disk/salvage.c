@@ -17,6 +17,7 @@
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/transaction.h"
 #include "proto/wire.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/settings/settings.h"
@@ -70,7 +71,8 @@ static enum err_code check_target(struct salvage *s, struct err *e)
     while (size > 1 && s->options->from[size - 1] == '/') {
         size--;
     }
-    bool begins = strncmp(s->options->to, s->options->from, size) == 0;
+    bool begins =
+        s->options->succession == NULL && strncmp(s->options->to, s->options->from, size) == 0;
     if (begins && (s->options->to[size] == '\0' || s->options->to[size] == '/')) {
         return err_set(e, ERR_INVALID,
                        "%s is inside %s, which must not change: choose a directory outside it",
@@ -238,9 +240,24 @@ static enum err_code apply_as_it_is(struct salvage *s, const struct wal_entry *e
     return code == ERR_OK && tsdb_frozen(s->db) ? write_checkpoint(s, e) : code;
 }
 
+/* Whether the command is the empty transaction with which a leader has a commit refused, so that
+ * it is repeated after a checkpoint (kept_forcing.c). */
+static bool is_meant_to_fail(const struct command *c)
+{
+    struct stamp stamp;
+    return c->kind == COMMAND_TRANSACTION && transaction_find_stamp(c->body, &stamp) &&
+           stamp.snapshot == UINT64_MAX;
+}
+
 static void count_refused(struct salvage *s)
 {
+    struct cursor commands = cursor_of(buf_bytes(&s->entry));
     for (size_t i = 0; i < s->results.count; i++) {
+        struct command command;
+        if (commands.size > 0 && command_next(&commands, &command, NULL) == ERR_OK &&
+            is_meant_to_fail(&command)) {
+            continue;
+        }
         if (s->results.items[i].code != ERR_OK && s->figures->commands_refused++ < LINES_MAX) {
             buf_printf(s->text, "dropped: a command of entry %" PRIu64 ": %s\n",
                        tsdb_applied_index(s->db), s->results.items[i].text);
@@ -385,6 +402,41 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
 
 /* --- the new node --- */
 
+static bool skips_rule(const struct salvage *s, enum succession_weaken rule)
+{
+    return succession_is_weakened(s->options->succession_weaken, rule);
+}
+
+/* Rule S8. */
+static bool starts_synced(const struct salvage *s)
+{
+    return !s->options->strict && !skips_rule(s, SUCCESSION_WEAKEN_SYNCED);
+}
+
+/* Names the protections that timeline_start() is about to end. */
+static void report_turned_off(struct salvage *s, const struct archive_timeline *next)
+{
+    s->figures->archive_was_on = archive_state_status(s->db).on;
+    if (s->sources[RAFT].kept > 0 ||
+        tsdb_setting_value(s->db, SETTING_KEY_TS_WAL_LEVEL) == WAL_LEVEL_BYRL) {
+        buf_printf(s->text, "turned off: replication; set ts.wal.wal_level to 3, and add nodes\n");
+    }
+    if (s->figures->archive_was_on) {
+        buf_printf(s->text, "turned off: the archive; set archive_mode to on, and take a backup\n");
+    }
+    if (!next->origin.keeps_tiering &&
+        tsdb_setting_value(s->db, SETTING_KEY_TIER_COLD_AFTER) != 0) {
+        buf_printf(s->text, "turned off: tiering; give the node --object-store, and set %s\n",
+                   settings_at(SETTING_KEY_TIER_COLD_AFTER)->name);
+    }
+    struct slots *slots = change_log_slots(s->db);
+    for (size_t i = 0; slots != NULL && i < slots->count; i++) {
+        buf_printf(s->text, "turned off: the slot %s; its consumer must copy the data again\n",
+                   slots->items[i].name);
+    }
+    mem_free(slots);
+}
+
 static enum err_code doubt_constraints(struct salvage *s, struct err *e)
 {
     struct buf body = {0};
@@ -419,6 +471,9 @@ static enum err_code choose_timeline_and_replay(struct salvage *s, struct archiv
     next->number = old.timeline < o->timeline ? o->timeline : old.timeline + 1;
     next->cluster_id = io_entropy_u64(o->io);
     next->cluster_id += next->cluster_id == 0;
+    if (o->succession != NULL && skips_rule(s, SUCCESSION_WEAKEN_NEW_ID)) {
+        next->cluster_id = o->succession->next.replaced.items[0];
+    }
     if (o->cluster_id != 0) {
         next->origin = (struct archive_origin){.timeline = old.timeline,
                                                .cluster_id = o->cluster_id,
@@ -436,7 +491,10 @@ static enum err_code start_timeline(struct salvage *s, const struct archive_time
                                     struct bytes tier_steps, struct err *e)
 {
     s->term += s->term == 0;
-    enum err_code code = timeline_start(s->db, s->term, t, s->options->strict, tier_steps, e);
+    const struct timeline_options options = {.is_synced = starts_synced(s),
+                                             .merge_goes_on = s->options->strict,
+                                             .tier_steps = tier_steps};
+    enum err_code code = timeline_start(s->db, s->term, t, &options, e);
     return code == ERR_OK ? write_checkpoint(s, e) : code;
 }
 
@@ -459,6 +517,11 @@ static enum err_code start_new_cluster(struct salvage *s, struct archive_timelin
     next->origin.keeps_tiering = salvage_cold_keeps_tiering(&s->cold);
     enum err_code code = salvage_cold_fork(&s->cold, next, &steps, e);
     s->has_holes |= s->figures->parts_dropped > 0;
+    s->figures->has_losses = s->has_holes || s->figures->slots_lost > 0;
+    report_turned_off(s, next);
+    if (s->options->succession != NULL && !skips_rule(s, SUCCESSION_WEAKEN_SEQUENCES)) {
+        loss_recovery_leap_sequences(s->db, s->options->succession->sequence_leaps);
+    }
     code = code == ERR_OK ? doubt_constraints(s, e) : code;
     code = code == ERR_OK ? start_timeline(s, next, buf_bytes(&steps), e) : code;
     buf_deinit(&steps);
@@ -477,7 +540,7 @@ static enum err_code found(struct salvage *s, struct err *e)
     hard->cluster_id = s->figures->cluster_id;
     hard->term = s->term;
     control.cluster_id = hard->cluster_id;
-    control.wal_level = WAL_LEVEL_FLUSH;
+    control.wal_level = starts_synced(s) ? WAL_LEVEL_SYNC : WAL_LEVEL_FLUSH;
     control.recovery_mode =
         (enum wal_recovery_mode)tsdb_setting_value(s->db, SETTING_KEY_RECOVERY_MODE);
     control.checkpoint_index = index;
@@ -597,7 +660,7 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
 
 static enum err_code salvage(struct salvage *s, struct err *e)
 {
-    enum err_code code = lock_source(s, e);
+    enum err_code code = s->options->succession == NULL ? lock_source(s, e) : ERR_OK;
     if (code == ERR_OK) {
         code = choose_backup(s, e);
     }

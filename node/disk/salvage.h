@@ -31,9 +31,13 @@
 
 struct archive_timeline;
 struct salvage;
+struct succession;
 struct tsdb;
 struct tsdb_results;
 struct wal_entry;
+
+/* How long a request to the object store is retried. A salvage can do without the store. */
+enum { SALVAGE_RETRY_MS = 10 * 1000 };
 
 struct salvage_options {
     struct io *io;
@@ -61,6 +65,9 @@ struct salvage_options {
     void *replay_context;
     /* If not NULL, the lines about cold parts go here instead of into the report. */
     struct buf *notes;
+    /* Set if the node in 'from' salvages its own data. It has the lock, and 'to' is inside 'from'. */
+    const struct succession *succession;
+    unsigned succession_weaken;
 };
 
 struct salvage_figures {
@@ -75,6 +82,8 @@ struct salvage_figures {
     uint64_t index;  /* index of the last entry kept */
     uint64_t cluster_id, directory_id;
     uint32_t timeline; /* in the names of the new cluster's archive files */
+    bool has_losses;   /* rows or log records were corrupt or missing */
+    bool archive_was_on;
 };
 
 /* Runs the salvage. 'text' gets the operator's report, with a line for what was kept and for each

@@ -7,6 +7,7 @@
  *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
  *   DIR/contradiction  text; exists until an operator acknowledges a contradiction
  *   DIR/erased         the last erasure that was carried out (member_erasure.h)
+ *   DIR/succession     what the node knows of a recovery (succession.h)
  *   DIR/raft/          the Raft log
  *   DIR/wal/           the local write-ahead log
  *   DIR/tsdb/          checkpoints
@@ -27,8 +28,10 @@
 #include "io/io.h"
 #include "node/disk/control.h"
 #include "node/disk/hard_state.h"
+#include "node/disk/succession.h"
 #include "wal/wal.h"
 
+struct cold_place;
 struct storage;
 
 /* The progress of storage_open() in reading the logs. Another thread may read it. */
@@ -54,7 +57,9 @@ struct storage_options {
     /* A salvage or restore fills the directory. Until storage_mark_filled(), an open without
      * this option fails with ERR_STATE. */
     bool filling;
-    struct storage_progress *progress; /* may be NULL; used until storage_open() returns */
+    struct storage_progress *progress;   /* may be NULL; used until storage_open() returns */
+    const struct cold_place *cold_place; /* for the salvage of a succession; may be NULL */
+    unsigned succession_weaken;          /* rules that a test disables: enum succession_weaken */
 };
 
 enum storage_log { STORAGE_RAFT, STORAGE_LOCAL };
@@ -79,6 +84,8 @@ struct io *storage_io(const struct storage *s);        /* for use on lanes other
 const char *storage_dir(const struct storage *s);
 const char *storage_tsdb_dir(const struct storage *s);
 uint64_t storage_segment_size(const struct storage *s);
+const struct succession *storage_succession(const struct storage *s);
+bool storage_is_weakened(const struct storage *s, enum succession_weaken rule);
 
 /* What was known at startup about the end of the Raft log, from the file that records how far it
  * was synced. */
@@ -134,6 +141,9 @@ MUST_CHECK enum err_code storage_raise_counter(struct storage *s, struct err *e)
  * itself. */
 MUST_CHECK enum err_code storage_put_control(struct storage *s, const struct control *c,
                                              struct err *e);
+/* Writes DIR/succession durably. The next storage_open() takes next->step. */
+MUST_CHECK enum err_code storage_put_succession(struct storage *s, const struct succession *next,
+                                                struct err *e);
 /* Durably replaces a file of the data directory that recovery does not need. An error does not put
  * the storage in the FAILED state. */
 MUST_CHECK enum err_code storage_replace_file(struct storage *s, const char *name,

@@ -226,6 +226,9 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
         code = storage_check_filled(s, o, e);
     }
     if (code == ERR_OK) {
+        code = storage_follow_succession(s, o, e);
+    }
+    if (code == ERR_OK) {
         code = storage_make_dirs(s, e);
     }
     if (code == ERR_OK) {

@@ -32,6 +32,8 @@ struct storage {
     bool was_clean;
     struct storage_tail tail;                       /* as found by storage_open() */
     char contradiction[STORAGE_CONTRADICTION_SIZE]; /* the text of DIR/contradiction at startup */
+    struct succession succession;                   /* as storage_open() has left it */
+    unsigned succession_weaken;
     uint64_t analysis_ms;
     enum storage_log opening;          /* the log that is being opened */
     struct storage_progress *progress; /* receives the progress of opening; may be NULL */
@@ -59,6 +61,12 @@ MUST_CHECK enum err_code storage_make_dirs(struct storage *s, struct err *e);
 /* --- storage_position.c --- */
 
 MUST_CHECK enum err_code storage_open_positions(struct storage *s, struct err *e);
+
+/* --- storage_succession.c --- */
+
+/* Fills s->succession, after taking the steps that are due. */
+MUST_CHECK enum err_code storage_follow_succession(struct storage *s,
+                                                   const struct storage_options *o, struct err *e);
 
 /* --- storage_set_aside.c --- */
 

@@ -42,14 +42,15 @@ static enum err_code apply_setting(struct start *s, enum setting_key key, const 
 }
 
 enum err_code timeline_start(struct tsdb *db, uint64_t term,
-                             const struct archive_timeline *timeline, bool merge_goes_on,
-                             struct bytes tier_steps, struct err *e)
+                             const struct archive_timeline *timeline,
+                             const struct timeline_options *options, struct err *e)
 {
     struct start s = {.db = db, .term = term};
     const struct archive_status old = archive_state_status(db);
     struct archive_timeline next = *timeline;
     next.origin.is_continuous = next.origin.timeline != 0 && (old.on || old.holds);
-    enum err_code code = apply_setting(&s, SETTING_KEY_TS_WAL_LEVEL, "2", e);
+    enum err_code code =
+        apply_setting(&s, SETTING_KEY_TS_WAL_LEVEL, options->is_synced ? "1" : "2", e);
     /* Turn archiving off. The operator must choose where the new cluster archives. */
     if (code == ERR_OK && old.on) {
         code = apply_setting(&s, SETTING_KEY_ARCHIVE_MODE, "off", e);
@@ -76,9 +77,9 @@ enum err_code timeline_start(struct tsdb *db, uint64_t term,
         last_backup_forget(db); /* the old cluster's backups do not count for the new one */
     }
     if (code == ERR_OK) {
-        wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, merge_goes_on ? 1 : 0);
-        if (tier_steps.size > 0) {
-            wire_put_bytes(&s.body, PB_CHECKPOINT_TIER, tier_steps);
+        wire_put_uint(&s.body, PB_CHECKPOINT_MERGE_GOES_ON, options->merge_goes_on ? 1 : 0);
+        if (options->tier_steps.size > 0) {
+            wire_put_bytes(&s.body, PB_CHECKPOINT_TIER, options->tier_steps);
         }
         code = apply(&s, COMMAND_CHECKPOINT, e);
     }

@@ -12,6 +12,7 @@
 #include "base/scram.h"
 #include "base/version.h"
 #include "io/secret_file.h"
+#include "node/disk/salvage.h"
 #include "node/disk/start_count.h"
 #include "node/host/host_internal.h"
 #include "node/host/host_limits.h"
@@ -33,6 +34,12 @@ static void work_opening(void *context)
     struct opening *o = context;
     const struct host_options *options = o->host->options;
     const struct config *c = options->config;
+    struct cold_place place = {0};
+    if (c->object_store[0] != '\0') {
+        const struct object_stores *stores = &o->host->archive_stores.stores;
+        place = (struct cold_place){stores->open(stores), c->object_store};
+        place.store->patience = (struct object_patience){.retry_ms = SALVAGE_RETRY_MS};
+    }
     struct storage_options storage = {
         .io = options->io,
         .log = options->log,
@@ -43,8 +50,10 @@ static void work_opening(void *context)
         .segment_size_given = c->wal_segment_size_given,
         .recovery_mode = c->recovery_mode_given ? (int)c->recovery_mode : -1,
         .progress = &o->progress,
+        .cold_place = &place,
     };
     o->code = storage_open(&storage, &o->host->storage, &o->err);
+    object_store_close(place.store);
     /* A missing count continues from the start counter, which release 0.2.0 reports instead. */
     if (o->code == ERR_OK) {
         o->host->start_count = start_count_raise(options->io, c->data_dir,
@@ -147,6 +156,7 @@ static enum err_code open_net(struct host *h, struct err *e)
         .version = TIDEMARK_VERSION,
     };
     identity_hello_make(&self, 0, &options.hello);
+    options.hello.notice = storage_succession(h->storage)->notice;
     return peer_net_open(&options, &h->net, e);
 }
 

@@ -312,7 +312,7 @@ static int salvage(const struct host_program *program, const struct config *conf
                    struct archive_replay_options archive)
 {
     struct replay_display display = {.io = program->io, .terminal = isatty(STDERR_FILENO) != 0};
-    enum { STORE_RETRY_MS = 5 * 60 * 1000, SALVAGE_RETRY_MS = 10 * 1000 };
+    enum { STORE_RETRY_MS = 5 * 60 * 1000 };
     struct s3_sources sources = s3_sources_of(config, program->io);
     sources.warn = show_warning;
     struct object_store *store = s3_store_open(&sources);
@@ -332,7 +332,6 @@ static int salvage(const struct host_program *program, const struct config *conf
     if (config->object_store[0] != '\0') {
         options.place = (struct cold_place){s3_store_open(&sources), config->object_store};
         options.place.store->patience = store->patience;
-        /* A salvage can do without the store, so it gives up sooner. */
         if (is_command(program, "salvage")) {
             options.place.store->patience.retry_ms = SALVAGE_RETRY_MS;
         }

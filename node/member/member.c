@@ -221,6 +221,9 @@ void member_begin(struct member *m)
         return;
     }
     if (member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_LOCAL) {
+        if (member_succession_dial_count(m) > 0) {
+            member_dial(m);
+        }
         member_enter_standalone(m);
         return;
     }
@@ -289,6 +292,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     member_log_open(m);
     member_requests_open(m);
     member_durable_open(m);
+    member_succession_open(m);
     member_locks_open(m);
     member_kept_open(m);
     tier_mover_open(m);
@@ -390,7 +394,7 @@ uint64_t member_deadline_ms(const struct member *m)
     if (m->rollups.goes_on && !member_is_ending(m)) {
         at = earliest(at, m->now_ms);
     }
-    if (m->state == MEMBER_STARTING) {
+    if (m->state == MEMBER_STARTING && !member_is_fenced(m)) {
         at = earliest(at, m->loader.gate_open_ms);
     }
     at = earliest(at, member_log_deadline_ms(m));

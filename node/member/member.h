@@ -322,6 +322,7 @@ struct member_status {
     /* The cluster has contradicted this node's history, and no operator has acknowledged it; see
      * 'message'. */
     bool contradicted;
+    bool fenced;       /* a recovery has replaced this node's cluster (rule S10) */
     bool in_doubt;     /* the end of the Raft log may be lost (rule A11) */
     char message[720]; /* for the operator; "" when all is well */
     uint64_t writes, rows_written, reads;

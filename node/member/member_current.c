@@ -20,8 +20,18 @@ bool member_has_joined_before(const struct member *m)
            (own->start_counter > 1 && nodes_find(&m->peers.nodes, own->directory_id) != NULL);
 }
 
+bool member_was_member_before(const struct member *m)
+{
+    const struct hard_state *own = member_hard(m);
+    return member_has_joined_before(m) ||
+           (own->start_counter > 1 && configuration_find(&m->committed, own->directory_id) != NULL);
+}
+
 bool member_is_cut_off(const struct member *m)
 {
+    if (member_is_fenced(m)) {
+        return true;
+    }
     if (m->state == MEMBER_STANDALONE) {
         return false;
     }

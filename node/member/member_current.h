@@ -16,6 +16,9 @@ enum { MEMBER_CUT_OFF_MS = 5000 }; /* far longer than an election takes */
 bool member_has_caught_up(const struct member *m);
 /* The node has no peers, or it was restarted with a state that already lists it as a member. */
 bool member_has_joined_before(const struct member *m);
+/* Whether that holds, or the node has restarted and its applied state lists it as a member. The state
+ * may have no start of an initial member, or of a node that has always led. */
+bool member_was_member_before(const struct member *m);
 /* The node cannot pass writes to a leader: it is not a member, or it has had no leader for
  * MEMBER_CUT_OFF_MS. Or it cannot apply them, because it waits for the object store. */
 bool member_is_cut_off(const struct member *m);

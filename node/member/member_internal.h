@@ -56,8 +56,10 @@
 #include "node/member/member_stop.h"
 #include "node/member/member_weaken.h"
 #include "node/member/membership/member_bootstrap.h"
+#include "node/member/membership/member_fence.h"
 #include "node/member/membership/member_leadership.h"
 #include "node/member/membership/member_manage.h"
+#include "node/member/membership/member_succession.h"
 #include "node/member/membership/member_upgrade.h"
 #include "node/member/repair/member_contradiction.h"
 #include "node/member/repair/member_divergence.h"
@@ -150,6 +152,8 @@ struct member {
     struct member_membership membership;
     struct member_leadership leadership;
     struct member_upgrade upgrade;
+    struct member_succession succession;
+    struct member_fence fence;
 
     /* checkpoint/ */
     struct member_relief relief;

@@ -11,6 +11,7 @@ static void check_state(const struct member *m)
     CHECK(member_is_ending(m) == m->stop.closed);
     CHECK(!m->loader.ready || m->state == MEMBER_STARTING);
     CHECK(!m->raft.running_actions);
+    CHECK(!member_is_fenced(m) || !member_is_active(m));
     CHECK(m->raft.actions.count == 0);
     CHECK(m->jobs.log_count <= m->jobs.count);
     CHECK(m->state != MEMBER_STOPPED || m->jobs.count == 0);

@@ -122,6 +122,9 @@ void member_dial(struct member *m)
     for (size_t i = 0; i < m->options.peer_count; i++) {
         add_address(m, &a, m->options.peers[i]);
     }
+    for (size_t i = 0; i < member_succession_dial_count(m); i++) {
+        add_address(m, &a, m->succession.file.addresses[i]);
+    }
     m->host.dial(m->host.context, a.items, a.count);
 }
 
@@ -428,7 +431,10 @@ void member_peer_message(struct member *m, uint64_t peer_id, struct bytes messag
     }
     bool ours = member_hard(m)->cluster_id != 0 &&
                 member_peer(m, peer_id)->cluster_id == member_hard(m)->cluster_id;
-    if (ours) {
+    bool is_status = p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_QUESTION ||
+                     p->body_case == TIDEMARK__PEER__V1__PEER_MESSAGE__BODY_STATUS_ANSWER;
+    /* The last checkpoints of fenced nodes differ, so they must not compare or exchange them. */
+    if (ours && (is_status || !member_is_fenced(m))) {
         take_message(m, peer_id, p);
     } else {
         take_greeting(m, peer_id, p);

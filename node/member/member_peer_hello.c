@@ -27,6 +27,7 @@ void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct pee
     };
     identity_hello_make(&self, ask_nonce_of, out);
     out->cluster_version_max = m->options.cluster_version_max;
+    out->notice = m->succession.file.notice;
 }
 
 void member_hello_note(struct peer *p, const struct peer_hello *hello)
@@ -197,15 +198,21 @@ static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hel
     }
     struct peer_refusal refusal;
     identity_refusal_make(hello, judgement, &refusal);
+    refusal.notice = m->succession.file.notice;
     m->host.refuse(m->host.context, offer, &refusal);
 }
 
 static void judge(struct member *m, uint64_t offer, const struct peer_hello *hello)
 {
+    member_succession_hear(m, &hello->notice);
+    if (member_is_ending(m)) {
+        return;
+    }
     struct identity_view view = view_of(m);
     struct identity_judgement judgement;
     identity_judge(&view, hello, &judgement);
     identity_judge_version(storage_cluster_version(m->storage), hello, &judgement);
+    member_succession_judge(m, hello, &judgement);
     switch (judgement.verdict) {
     case IDENTITY_ACCEPT:
     case IDENTITY_BOOTSTRAP:
@@ -266,6 +273,10 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
 {
     if (member_is_ending(m)) {
         return;
+    }
+    member_succession_hear(m, &refusal->notice);
+    if (member_is_ending(m) || member_is_fenced(m)) {
+        return; /* only an admin makes a fenced node give up its data */
     }
     uint64_t voters[LIMIT_NODES_MAX];
     size_t count = 0;

@@ -154,6 +154,10 @@ static void put_stalled(const struct member *m, char *dst, size_t size)
 
 static void put_message(const struct member *m, char *dst, size_t size)
 {
+    if (member_is_fenced(m)) {
+        (void)snprintf(dst, size, "%s", m->fence.text);
+        return;
+    }
     bool refused = member_is_refused(m);
     (void)snprintf(dst, size, "%s%s%s", m->message, m->message[0] != '\0' && refused ? "; " : "",
                    refused ? m->peers.refused : "");
@@ -216,6 +220,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->healthy = is_healthy(m);
     s->stalled = member_raft_is_stalled(m) || member_waits_for_store(m);
     s->contradicted = member_contradiction_text(m)[0] != '\0';
+    s->fenced = member_is_fenced(m);
     s->in_doubt = m->doubt.protocol != NULL;
     s->disk_full = member_disk_space_is_low(m) || member_checkpoint_lacks_space(m);
     s->writes = m->proposer.writes;
@@ -260,6 +265,9 @@ struct member_status member_status(const struct member *m)
 
 bool member_has_read_logs(const struct member *m)
 {
+    if (member_is_fenced(m)) {
+        return m->fence.phase != FENCE_LOADING && !member_is_ending(m);
+    }
     return m->state == MEMBER_FORMING || m->state == MEMBER_REPAIRING ||
            (m->state == MEMBER_STARTING && m->loader.ready) || member_is_active(m);
 }

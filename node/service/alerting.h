@@ -21,6 +21,7 @@ struct alerting *alerting_open(struct service *s, const struct service_options *
 void alerting_tick(struct alerting *a);
 /* No job and no SQL task may be running. NULL is fine. */
 void alerting_close(struct alerting *a);
+bool alerting_has_receivers(const struct alerting *a);
 
 /* Serves a request of alert_report.h. */
 void alerting_respond(struct alerting *a, struct bytes request, struct buf *out);

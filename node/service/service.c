@@ -60,10 +60,10 @@ static void serve(struct grpc_call *grpc, struct bytes message, void *context)
 static void add_methods(struct service *s, size_t message_size_max)
 {
     static const struct service_method *const lists[] = {
-        service_data_methods,   service_lines_methods,   service_scan_methods,
-        service_admin_methods,  service_backup_methods,  service_slots_methods,
-        service_stream_methods, service_upgrade_methods, service_acknowledge_methods,
-        service_users_methods,  service_status_methods,
+        service_data_methods,    service_lines_methods,   service_scan_methods,
+        service_admin_methods,   service_backup_methods,  service_slots_methods,
+        service_stream_methods,  service_upgrade_methods, service_acknowledge_methods,
+        service_recover_methods, service_users_methods,   service_status_methods,
     };
     struct service_route *route = s->methods = mem_array(SERVICE_METHODS_MAX, sizeof *route);
     for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {

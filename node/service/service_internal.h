@@ -12,6 +12,7 @@
  *   changes/               replication slots and the change stream
  *   service_upgrade.c      the cluster version
  *   service_acknowledge.c  acknowledging a contradicted history
+ *   service_recover.c      the recovery from a lost majority
  *   service_status.c       NodeStatus, ClusterStatus
  *   service_node_status.c  the status message of a node
  *   service_stats.c        statistics of the logs and the process
@@ -177,6 +178,7 @@ enum service_role {
     ROLE_REPAIRING = 6,
     ROLE_SPARE = 7,
     ROLE_UNREACHABLE = 8,
+    ROLE_FENCED = 9,
 };
 
 /* --- calls over gRPC and HTTP (service_call.h) --- */
@@ -245,6 +247,7 @@ extern const struct service_method service_slots_methods[];
 extern const struct service_method service_stream_methods[];
 extern const struct service_method service_upgrade_methods[];
 extern const struct service_method service_acknowledge_methods[];
+extern const struct service_method service_recover_methods[];
 extern const struct service_method service_users_methods[];
 extern const struct service_method service_status_methods[];
 

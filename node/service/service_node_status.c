@@ -35,6 +35,9 @@ static char *lsn_text(struct arena *a, uint64_t lsn)
 
 enum service_role service_role_of(const struct member *m, const struct member_status *s)
 {
+    if (s->fenced) {
+        return ROLE_FENCED;
+    }
     switch (s->state) {
     case MEMBER_STANDALONE:
         return ROLE_STANDALONE;

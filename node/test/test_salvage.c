@@ -133,7 +133,7 @@ TEST(salvage, gives_back_all_rows_of_a_whole_directory)
         struct member_status status = member_status(s.member);
         EXPECT(status.cluster_id != cluster && status.cluster_id == figures.cluster_id);
         EXPECT(status.directory_id != directory && status.directory_id == figures.directory_id);
-        EXPECT_UINT(status.wal_level, 2);
+        EXPECT_UINT(status.wal_level, 1);
         EXPECT(status.healthy);
         EXPECT_CONTAINS(report(), "salvaged /data into /new");
         EXPECT(strstr(report(), "dropped:") == NULL);

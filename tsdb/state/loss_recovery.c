@@ -82,6 +82,30 @@ void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w)
     }
 }
 
+static void leap_sequence(struct tsdb *db, const struct table *t)
+{
+    enum { SHARE = 1000, VALUES_MAX = 1000000 };
+    struct counter counter = counters_get(db->versions.current->counters, t);
+    struct counter trial = counter;
+    int64_t first = 0;
+    uint64_t count = counter_draw(&trial, t, (uint64_t)SHARE * VALUES_MAX, &first) / SHARE;
+    if (count > 0) {
+        (void)counter_draw(&counter, t, count, &first);
+        db_put_counter(db, t->id, counter);
+    }
+}
+
+void loss_recovery_leap_sequences(struct tsdb *db, uint32_t leap_count)
+{
+    struct catalog *c = tsdb_catalog(db);
+    for (size_t i = 0; i < catalog_table_count(c); i++) {
+        for (uint32_t k = 0; k < leap_count && table_is_sequence(catalog_table(c, i)); k++) {
+            leap_sequence(db, catalog_table(c, i));
+        }
+    }
+    catalog_unref(c);
+}
+
 /* --- constraints --- */
 
 static bool is_trusted(const struct constraint *k)

@@ -18,6 +18,10 @@ struct write_batch;
  * batch. */
 void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w);
 
+/* Advances every sequence past the values that a replaced cluster may have issued (rule S9). This is
+ * in no log, so a checkpoint must follow before the state is used. */
+void loss_recovery_leap_sequences(struct tsdb *db, uint32_t leap_count);
+
 /* loss_recovery_has_doubts() tells whether there are valid constraints or sequences, and
  * loss_recovery_has_views() whether there are materialized views. Any thread may call them. */
 bool loss_recovery_has_doubts(struct tsdb *db);

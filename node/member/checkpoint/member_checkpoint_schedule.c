@@ -146,6 +146,10 @@ void member_checkpoint(struct member *m, struct member_request *r)
     if (!member_admit_backup(m, "start a checkpoint", r)) {
         return;
     }
+    if (member_is_fenced(m)) {
+        member_fence_checkpoint(m, r);
+        return;
+    }
     if (member_is_ending(m) || !member_may_propose(m)) {
         member_reply_error(
             r, ERR_UNAVAILABLE, "%s",

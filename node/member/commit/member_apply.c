@@ -288,7 +288,7 @@ static void learn_configuration(struct member *m, const struct entry *entry)
         return;
     }
     member_note_removed(m, &before);
-    if (m->state == MEMBER_STANDALONE) {
+    if (m->state == MEMBER_STANDALONE || member_is_fenced(m)) {
         /* With Raft, a configuration already takes effect when it is appended. */
         m->configuration = m->committed;
     }

@@ -195,6 +195,18 @@ static bool load_again(struct member *m, const struct load_job *l)
     return stale || cut_short;
 }
 
+static void take_load_fenced(struct member *m, struct load_job *l)
+{
+    member_loader_set_map(m, &l->map);
+    struct log_view view = log_map_view(&m->loader.map);
+    if (repair_is_needed(&view, member_control(m)->checkpoint_index) ||
+        l->next <= m->loader.map.last) {
+        member_fence_damaged(m);
+    } else {
+        member_fence_apply(m, l->entries, l->count);
+    }
+}
+
 static void take_load(struct member *m, struct load_job *l)
 {
     member_disk_space_forget(m);
@@ -248,7 +260,9 @@ static void done_load(struct job *job)
         member_submit(m, job, LANE_LOG, work_load, done_load);
         return;
     }
-    if (go) {
+    if (go && member_is_fenced(m)) {
+        take_load_fenced(m, l);
+    } else if (go) {
         take_load(m, l);
     }
     recovery_steps_deinit(&l->steps);

@@ -73,6 +73,14 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
     member_start_request(m, r);
     r->index = index_min;
     r->only_index = false;
+    if (member_is_fenced(m)) {
+        if (stale && member_fence_is_readable(m) && index_min <= m->applied_index) {
+            serve_read(m, r);
+        } else {
+            member_reply_error(r, ERR_UNAVAILABLE, "%s", m->fence.text);
+        }
+        return;
+    }
     bool here = member_level_reads_here(m);
     bool readable =
         m->db != NULL && (here || m->state == MEMBER_STANDALONE || m->state == MEMBER_RUNNING);
@@ -93,7 +101,7 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
 
 uint64_t member_age_ms(const struct member *m)
 {
-    if (member_level_reads_here(m) || m->state == MEMBER_STANDALONE) {
+    if (member_level_reads_here(m) || (m->state == MEMBER_STANDALONE && !member_is_fenced(m))) {
         return 0; /* no other node can have newer data */
     }
     return m->replica == NULL ? UINT64_MAX : replica_age_ms(m->replica, m->now_ms);

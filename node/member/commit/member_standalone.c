@@ -118,6 +118,10 @@ void member_standalone_applied(struct member *m)
         return;
     }
     m->standalone.replay_read = false;
+    if (member_is_fenced(m)) {
+        member_fence_apply(m, NULL, 0);
+        return;
+    }
     m->standalone.ready = true;
     tsdb_expect_gaps(m->db, 0);
     member_recovery_end(m);

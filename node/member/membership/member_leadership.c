@@ -185,6 +185,9 @@ const char *member_leader_address(struct member *m, char dst[LIMIT_ADDRESS_SIZE_
 
 const char *member_why_no_leader(const struct member *m)
 {
+    if (member_is_fenced(m)) {
+        return m->fence.text;
+    }
     return member_is_refused(m) ? m->peers.refused : "no leader is known now: retry";
 }
 

@@ -3,6 +3,7 @@
  * runs as a statement, which sql/session/sql_audit.h logs. */
 #include "node/access/request_rights.h"
 #include "node/service/service_internal.h"
+#include "proto/tidemark/v1/recovery.fields.h"
 #include "proto/wire_message.h"
 #include "sql/parser/sql_statement_log.h"
 #include "tsdb/access/access.h"
@@ -50,12 +51,27 @@ static bool is_routine(const char *method)
     return false;
 }
 
+/* The client polls for reports, which are action 0 and change nothing. */
+static void write_recover(const struct service *s, const struct grpc_call *call,
+                          struct bytes message)
+{
+    static const char *const names[] = {"", "seed", "finish", "rejoin"};
+    uint64_t action = 0;
+    if (!wire_read_one(message, wire_to_uint(PB_RECOVER_REQUEST_ACTION, &action)) || action != 0) {
+        write_call(s, call, bytes_str(names[action < SQL_COUNT(names) ? action : 0]), true);
+    }
+}
+
 void service_audit_call(const struct service *s, const struct grpc_call *call, struct bytes message)
 {
     const struct guard_pass *pass = grpc_call_pass(call);
     const struct request_rule *rule = pass->rule;
     if (pass->actor.user == 0 || (!rule->changes && rule->need != NEED_ADMIN) ||
         is_routine(method_of(rule->path))) {
+        return;
+    }
+    if (strcmp(method_of(rule->path), "Recover") == 0) {
+        write_recover(s, call, message);
         return;
     }
     /* A request that names no table begins with its database, user, setting, node or slot. */

@@ -25,16 +25,6 @@ static bool is_public(const struct service *s, const struct request_rule *rule)
     return rule->need == NEED_NOTHING || (rule->metrics && s->access.metrics_open);
 }
 
-/* The log records only the starts that a leader hears of, and so not that of the first leader. */
-static bool has_been_member(const struct member *m)
-{
-    const struct configuration *c = member_configuration(m);
-    struct member_status status = member_status(m);
-    return member_has_joined_before(m) ||
-           (status.start_counter > 1 && c->index <= status.checkpoint_index &&
-            configuration_find(c, status.directory_id) != NULL);
-}
-
 /* An operator needs the status most when the node has no leader. So a closed gate lets diagnostic
  * requests through if the node has been a member and can check their login, or expects no users. */
 static bool passes_gate(struct service *s, const struct request_rule *rule, bool has_users,
@@ -45,7 +35,7 @@ static bool passes_gate(struct service *s, const struct request_rule *rule, bool
         return true;
     }
     if (rule->diagnostic &&
-        (has_users ? has_been_member(s->member) : !access_gate_expects_users(gate))) {
+        (has_users ? member_was_member_before(s->member) : !access_gate_expects_users(gate))) {
         return true;
     }
     if (s->member != NULL && !gate->caught_up) {

@@ -173,9 +173,9 @@ static void bind_nodes(struct sql_binding *b)
 static struct bytes role_name(uint64_t role)
 {
     /* Indexed by tidemark.v1.Role. */
-    static const char *const names[] = {"unknown",   "follower",   "candidate",
-                                        "leader",    "standalone", "forming",
-                                        "repairing", "spare",      "unreachable"};
+    static const char *const names[] = {"unknown",     "follower", "candidate", "leader",
+                                        "standalone",  "forming",  "repairing", "spare",
+                                        "unreachable", "fenced"};
     return bytes_str(names[role < SQL_COUNT(names) ? role : 0]);
 }
 
