@@ -209,6 +209,9 @@ void check_step(struct node *n)
         return;
     }
     member_check_invariants(n->member);
+    if (n->world->disaster != NULL) {
+        return;
+    }
     struct member_status s;
     member_status_poll(n->member, &s);
     if (s.state == MEMBER_RUNNING) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "sim/disaster.h"
 #include "sim/world.h"
 
 #define ARRIVAL_US (20 * WORLD_MS) /* how often a node sees a part of a long message */
@@ -87,6 +88,7 @@ static void take_frame(struct node *n, size_t peer, struct bytes frame)
             world_fail(n->world, "%s: a hello can't be decoded: %s", n->name, e.text);
         }
         l->offer = n->incarnation * WORLD_OFFERS_MAX + peer + 1;
+        disaster_note_hello(n, &l->hello);
         member_hello(n->member, l->offer, &l->hello);
         break;
     case LINK_ACCEPT:

@@ -8,7 +8,7 @@
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
  * adds read replicas to at least three voters. --slow-links delays and limits all links.
  * --ended makes series retire at every chance. --sick plays the episodes of sickness.h, and in
- * every seventh seed adds its faults to the usual ones. */
+ * every seventh seed adds its faults to the usual ones. --recovery plays disaster.h instead. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +16,7 @@
 
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
+#include "sim/disaster.h"
 #include "sim/sickness.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
@@ -234,6 +235,8 @@ struct arguments {
     unsigned weaken_sql;
     unsigned weaken_tier;
     unsigned weaken_health;
+    unsigned weaken_succession;
+    bool recovery;
     bool sick;
     bool tier;
     bool tables;
@@ -253,12 +256,15 @@ static bool weaken(struct arguments *a, const char *name)
     unsigned of_sql = world_weaken_sql_named(name);
     unsigned of_tier = tiering_weaken_named(name);
     unsigned of_health = sickness_weaken_named(name);
+    unsigned of_succession = disaster_weaken_named(name);
+    a->weaken_succession |= of_succession;
     a->weaken_health |= of_health;
     a->weaken_tier |= of_tier;
     a->weaken |= of_member;
     a->weaken_state |= of_state;
     a->weaken_sql |= of_sql;
-    return MEMBER_CAN_WEAKEN != 0 && (of_member | of_state | of_sql | of_tier | of_health) != 0;
+    return MEMBER_CAN_WEAKEN != 0 &&
+           (of_member | of_state | of_sql | of_tier | of_health | of_succession) != 0;
 }
 
 static bool set_flag(struct arguments *a, const char *name)
@@ -269,7 +275,7 @@ static bool set_flag(struct arguments *a, const char *name)
     } flags[] = {
         {"--verbose", &a->verbose}, {"--tables", &a->tables}, {"--rollups", &a->rollups},
         {"--tier", &a->tier},       {"--clocks", &a->clocks}, {"--slow-links", &a->slow_links},
-        {"--ended", &a->ended},     {"--sick", &a->sick},
+        {"--ended", &a->ended},     {"--sick", &a->sick},     {"--recovery", &a->recovery},
     };
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         if (strcmp(name, flags[i].name) == 0) {
@@ -389,6 +395,19 @@ static struct world *play(const struct arguments *a, uint64_t seed)
     return w;
 }
 
+static int play_disasters(const struct arguments *a)
+{
+    struct disaster_counts counts = {0};
+    uint64_t run = 0;
+    for (uint64_t seed = a->first + a->share; seed < a->first + a->seeds; seed += a->shares) {
+        disaster_play(seed, a->weaken_succession, a->verbose, &counts);
+        run++;
+    }
+    disaster_print(&counts);
+    (void)printf("%" PRIu64 " passed, 0 failed\n", run);
+    return run > 0 ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
     struct arguments a;
@@ -397,9 +416,13 @@ int main(int argc, char **argv)
         (void)fprintf(
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
-            "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks] "
+            "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks | "
+            "--recovery] "
             "[--slow-links] [--ended] [--sick] [--verbose]\n");
         return 2;
+    }
+    if (a.recovery) {
+        return play_disasters(&a);
     }
     struct world_counts total = {0};
     struct shop_counts shop_total = {0};

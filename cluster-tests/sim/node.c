@@ -187,6 +187,7 @@ static bool open_directory(struct node *n)
         .name = n->name,
         .segment_size = WORLD_SEGMENT_SIZE,
         .recovery_mode = -1,
+        .succession_weaken = n->world->weaken_succession,
     };
     struct err e;
     if (storage_open(&options, &n->storage, &e) == ERR_OK) {
@@ -470,7 +471,7 @@ static void after_stop(struct node *n)
     if (!again) {
         w->counts.fail_stops++;
         n->restart_us = w->now_us + random_between(&w->random, 100, 2000) * WORLD_MS;
-    } else {
+    } else if (w->disaster == NULL) {
         n->restart_us = w->now_us + WORLD_MS;
     }
 }

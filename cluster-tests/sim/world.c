@@ -62,7 +62,9 @@ void world_fail(struct world *w, const char *format, ...)
     if (w->downsampler != NULL) {
         (void)fputs(" --rollups", stderr);
     }
-    if (w->replica_count > 0) {
+    if (w->disaster != NULL) {
+        (void)fputs(" --recovery", stderr);
+    } else if (w->replica_count > 0) {
         (void)fprintf(stderr, " --replicas %zu", w->replica_count);
     }
     (void)fputs(w->slow_links ? " --slow-links --verbose\n" : " --verbose\n", stderr);
@@ -275,6 +277,7 @@ struct world *world_create(const struct world_options *options)
     w->calm = options->calm;
     w->sick = options->sick;
     w->weaken_health = options->weaken_health;
+    w->weaken_succession = options->weaken_succession;
     w->versions = options->versions;
     w->discards = !w->calm && !options->tier && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
@@ -369,11 +372,11 @@ static void run_due(struct world *w)
         for (size_t i = 0; i < w->node_count; i++) {
             more |= node_run(&w->nodes[i]);
         }
-        more |= clients_run(w);
+        more |= w->disaster == NULL && clients_run(w);
         more |= connections_run(w);
         more |= shop_run(w);
         more |= tiering_run(w);
-        more |= read_replicas_run(w);
+        more |= w->disaster == NULL && read_replicas_run(w);
     }
 }
 
@@ -388,6 +391,10 @@ static uint64_t next_us(struct world *w)
     for (size_t i = 0; i < w->node_count; i++) {
         at = earliest(at, node_next_us(&w->nodes[i]));
     }
+    at = earliest(at, connections_next_us(w));
+    if (w->disaster != NULL) {
+        return at <= w->now_us ? w->now_us + 1 : at;
+    }
     at = earliest(at, clients_next_us(w));
     at = earliest(at, chaos_next_us(w));
     at = earliest(at, leveler_next_us(w));
@@ -399,7 +406,6 @@ static uint64_t next_us(struct world *w)
     at = earliest(at, bank_next_us(w));
     at = earliest(at, downsampler_next_us(w));
     at = earliest(at, lockers_next_us(w));
-    at = earliest(at, connections_next_us(w));
     at = earliest(at, shop_next_us(w));
     at = earliest(at, tiering_next_us(w));
     at = earliest(at, read_replicas_next_us(w));

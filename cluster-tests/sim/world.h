@@ -10,6 +10,7 @@
  *   links.c   its peer connections
  *   chaos.c   random faults, within what the cluster must survive
  *   sickness.c slow nodes and links, and the checks of progress meanwhile
+ *   disaster.c the loss of a majority, and the recovery from it
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
  *   upgrader.c old and new programs, and the finalization of an upgrade
@@ -147,11 +148,12 @@ enum world_versions {
 struct world_options {
     enum world_versions versions;
     uint64_t seed;
-    unsigned weaken;        /* safety rules to disable in every node */
-    unsigned weaken_state;  /* rules to disable in the state machine: enum tsdb_weaken */
-    unsigned weaken_sql;    /* rules to disable in SQL sessions: enum sql_weaken */
-    unsigned weaken_tier;   /* rules to disable in tiering: enum tier_weaken */
-    unsigned weaken_health; /* rules to disable for sick nodes: enum health_weaken */
+    unsigned weaken;            /* safety rules to disable in every node */
+    unsigned weaken_state;      /* rules to disable in the state machine: enum tsdb_weaken */
+    unsigned weaken_sql;        /* rules to disable in SQL sessions: enum sql_weaken */
+    unsigned weaken_tier;       /* rules to disable in tiering: enum tier_weaken */
+    unsigned weaken_health;     /* rules to disable for sick nodes: enum health_weaken */
+    unsigned weaken_succession; /* enum succession_weaken */
     bool verbose;
     bool sick;         /* the random faults include those of sickness.h */
     bool calm;         /* no random faults and a reliable network; the test injects its own */
@@ -183,6 +185,7 @@ struct world {
     unsigned weaken;
     unsigned weaken_state;
     unsigned weaken_health;
+    unsigned weaken_succession;
     struct random random;
     uint64_t now_us;
     uint64_t fault_end_us, end_us;
@@ -226,6 +229,8 @@ struct world {
     struct shop *shop;               /* NULL: no SQL workload */
     struct archivist *archivist;     /* NULL: there is no archive */
     struct tiering *tiering;         /* NULL: there is no object store */
+    /* While this is set, it starts the nodes, writes and checks, because there are several clusters. */
+    struct disaster *disaster;
     struct tier_counts tier_counts;
     struct world_counts counts;
     struct shop_counts shop_counts;
