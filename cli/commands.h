@@ -31,6 +31,7 @@ extern const struct cli_commands commands_of_scan;
 extern const struct cli_commands commands_of_delete;
 extern const struct cli_commands commands_of_tags;
 extern const struct cli_commands commands_of_nodes;
+extern const struct cli_commands commands_of_recovery;
 extern const struct cli_commands commands_of_users;
 extern const struct cli_commands commands_of_upgrade;
 extern const struct cli_commands commands_of_state;

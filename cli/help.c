@@ -107,7 +107,7 @@ static const struct {
     {"Setup and users", " cluster cert user token "},
     {"Databases, tables and rows", " db table scan delete tags "},
     {"Backups", " backup archive "},
-    {"Running a cluster", " node upgrade checkpoint drill "},
+    {"Running a cluster", " node recover upgrade checkpoint drill "},
     {"Other systems and change streams", " influx prometheus mqtt rules changes slot "},
     {"Diagnosis", " doctor hash wal bench "},
     {"Other commands", ""},
@@ -147,6 +147,7 @@ void help_summary(FILE *out)
                   "  cluster init    write the configuration and certificates of a new cluster\n"
                   "  user            create users, and grant privileges\n"
                   "  node            add, replace and remove nodes\n"
+                  "  recover         restore service after the loss of a majority or a site\n"
                   "  settings        show and change the cluster's settings\n"
                   "  upgrade         show and finalize an upgrade\n"
                   "\n"

@@ -10,6 +10,11 @@ if(NOT TIDEMARK_SANITIZE AND NOT TIDEMARK_COVERAGE)
     set_tests_properties(cluster.docker.compose PROPERTIES
         SKIP_RETURN_CODE 77 RUN_SERIAL ON)
 
+    tidemark_add_ctest(cluster.docker.sites cluster 900 "${CMAKE_SOURCE_DIR}/cluster-tests/run"
+        "${CMAKE_CURRENT_SOURCE_DIR}/test/test_site_containers.py" "${CMAKE_BINARY_DIR}/bin")
+    set_tests_properties(cluster.docker.sites PROPERTIES
+        SKIP_RETURN_CODE 77 LABELS "cluster;nightly")
+
     tidemark_add_ctest(cluster.docker.manifests cluster 300 /usr/bin/python3 -B
         "${CMAKE_CURRENT_SOURCE_DIR}/test/test_manifests.py" "${CMAKE_BINARY_DIR}/bin")
 

@@ -30,4 +30,7 @@ struct io;
 MUST_CHECK enum err_code backup_commands_read_header(struct io *io, const char *path,
                                                      struct archive_header *out, struct err *e);
 
+/* Runs 'tidemark backup TARGET' inside another command, whose cluster is open. Prints only errors. */
+enum cli_exit backup_commands_take(struct cli *cli, const char *target);
+
 #endif

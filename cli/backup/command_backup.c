@@ -13,6 +13,7 @@
 #include "io/private_tmp.h"
 #include "proto/backup_request.h"
 #include "proto/cluster_version.h"
+#include "proto/message.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire_message.h"
 #include "s3/backup_upload.h"
@@ -420,6 +421,9 @@ static enum cli_exit conclude(const struct copy *c)
         return exit;
     }
     record(cli, c->first->description, verifies || prunes(cli));
+    if (strcmp(cli->command->path, "backup") != 0) {
+        return CLI_OK; /* standard output belongs to the command that has asked for the backup */
+    }
     return print_summary(&c->progress, c->first->description, "bytes_copied");
 }
 
@@ -543,6 +547,35 @@ static const struct flag_definition verify_flags[] = {
      .value_name = "DIR|URL",
      .help = "with --rehearse, also replay this archive"},
 };
+
+enum cli_exit backup_commands_take(struct cli *cli, const char *target)
+{
+    char *argv[5] = {message_text("backup")};
+    int argc = 1;
+    if (flag_switch(cli->flags, "instance-role")) {
+        argv[argc++] = message_text("--instance-role");
+    }
+    if (flag_switch(cli->flags, "strict-profiles")) {
+        argv[argc++] = message_text("--strict-profiles");
+    }
+    argv[argc++] = message_text("--");
+    argv[argc++] = message_text(target);
+    size_t counts[] = {0, sizeof backup_flags / sizeof backup_flags[0]};
+    const struct flag_definition *tables[] = {cli_global_flags(&counts[0]), backup_flags};
+    const struct flag_set *outer = cli->flags;
+    struct flag_set *flags = NULL;
+    struct err e;
+    if (object_url_check_slashes(target, &e) != ERR_OK ||
+        flag_set_open(&(struct flag_request){tables, counts, 2, NULL}, argc, argv, &flags, &e) !=
+            ERR_OK) {
+        return cli_fail(cli, &e);
+    }
+    cli->flags = flags;
+    enum cli_exit exit = expand_and_backup(cli);
+    cli->flags = outer;
+    flag_set_close(flags);
+    return exit;
+}
 
 /* "backup verify" comes first, because the first match wins. */
 static const struct cli_command commands[] = {
