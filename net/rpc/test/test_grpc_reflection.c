@@ -172,13 +172,13 @@ TEST(grpc_reflection, finds_the_file_of_any_symbol)
         {"grpc.health.v1.HealthCheckResponse.ServingStatus", "grpc/health/v1/health.proto", 1},
         {"grpc.health.v1.HealthCheckRequest.service", "grpc/health/v1/health.proto", 1},
         {"tidemark.v1.Data", "tidemark/v1/data.proto", 1},
-        {"tidemark.v1.Admin", "tidemark/v1/admin.proto", 3}, /* with its two imports */
+        {"tidemark.v1.Admin", "tidemark/v1/admin.proto", 4}, /* with its three imports */
     };
     struct fixture *f = fixture_open();
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         expect_files(f, BY_SYMBOL, cases[i].symbol, cases[i].files, cases[i].file);
     }
-    expect_files(f, BY_FILENAME, "tidemark/v1/admin.proto", 3, "tidemark/v1/admin.proto");
+    expect_files(f, BY_FILENAME, "tidemark/v1/admin.proto", 4, "tidemark/v1/admin.proto");
     fixture_close(f);
 }
 
