@@ -197,7 +197,8 @@ class Query(Step):
 
     def reaches_history(self, table):
         """The manual lets the warning go by the range of times alone."""
-        return self.where.times()[0] < table.history.frozen_until
+        lookback = 300 if self.form == "subquery" else 0
+        return self.where.times()[0] - lookback < table.history.frozen_until
 
     def cuts_a_bucket(self, history):
         start, end = self.where.times()

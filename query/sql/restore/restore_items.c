@@ -219,13 +219,13 @@ bool restore_list_items(struct restorer *r)
     return !sql_failed(r->x->context);
 }
 
-bool restore_includes(const struct restorer *r, uint64_t live_id)
+const struct restore_item *restore_item_of_live(const struct restorer *r, uint64_t live_id)
 {
     for (uint32_t i = 0; i < r->items.count; i++) {
         const struct restore_item *item = r->items.items[i];
-        if (item->live_id == live_id && !item->is_left_out) {
-            return true;
+        if (item->live_id == live_id) {
+            return item;
         }
     }
-    return false;
+    return NULL;
 }

@@ -125,7 +125,7 @@ static int64_t unfreeze_if_newer(struct restorer *r, const struct tsdb_view *bef
 {
     int64_t frozen = rollup_frozen_in(before, view);
     if (frozen <= frozen_min || !table_is_among(view, TABLES_NAMED) ||
-        restore_includes(r, view->id) || sql_failed(r->x->context)) {
+        restore_item_of_live(r, view->id) != NULL || sql_failed(r->x->context)) {
         return frozen;
     }
     const struct restore_item item = {

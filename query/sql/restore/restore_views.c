@@ -207,8 +207,9 @@ struct sql_list restore_find_short_views(struct restorer *r, const struct restor
     (void)field_map_init(&map, r, item->old, t);
     for (size_t at = 0; !sql_failed(r->x->context) &&
                         (view = sql_next_view_of(v->version->catalog, t, &at)) != NULL;) {
+        const struct restore_item *own = restore_item_of_live(r, view->id);
         if (table_is_among(view, TABLES_NAMED) && rollup_frozen_in(v, view) > INT64_MIN &&
-            !restore_includes(r, view->id) && !counts_old_rows(r, &map, v, view)) {
+            (own == NULL || own->is_left_out) && !counts_old_rows(r, &map, v, view)) {
             sql_list_add(r->x->arena, &names, sql_string(r->x->arena, bytes_str(view->name)));
         }
     }

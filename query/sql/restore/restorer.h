@@ -191,7 +191,8 @@ bool restore_source_fail(const struct restore_source *s, const struct err *e);
 /* The relation that the statement names, in the catalog of a source; NULL: it has none. */
 const struct table *restore_find_named(const struct restorer *r, const struct catalog *c);
 bool restore_list_items(struct restorer *r);
-bool restore_includes(const struct restorer *r, uint64_t live_id);
+/* The item of a live relation, even if it is left out, or NULL. */
+const struct restore_item *restore_item_of_live(const struct restorer *r, uint64_t live_id);
 struct restore_item *restore_item_of(const struct restorer *r,
                                      uint64_t old_relation_id); /* or NULL */
 /* The item of the table beneath a materialized view or level, or NULL. */

@@ -77,6 +77,7 @@ TEST(stored_counts, buckets_that_count_only_rows_are_imported_and_restored)
     restore_fixture_back_up(&f);
     PREPARE(c, IMPORT_INTO_W);
     PREPARE(c, "DROP MATERIALIZED VIEW v; " VIEW_V("count(v)"));
+    lead(&f.session.node);
     PREPARE(c, "RESTORE MATERIALIZED VIEW v FROM BACKUP '/b'");
     PREPARE(c, DROP_NOT_NULL);
     EXPECT_RUN(c, "SELECT sum(count) FROM v; SELECT sum(count) FROM w", "3\n3");
