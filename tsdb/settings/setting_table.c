@@ -535,7 +535,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
                     "logging it. 1 (sync): when the local WAL is synced. 2 (flush): when the file "
                     "system has it. 3 (byrl): when the Raft log is synced. A cluster starts at "
                     "level 3 and waits for a synced majority at every level. In a cluster, levels "
-                    "1 and 2 also copy each change to the node's local WAL."},
+                    "1 and 2 also copy each change to the node's local WAL. You can give a level "
+                    "by its number or its name."},
     {.key = SETTING_KEY_WAL_BUFFERS,
      .name = "wal_buffers",
      .type = SETTING_BYTES,

@@ -152,6 +152,8 @@ static void check_target(struct sql_context *c, struct sql_named named,
         if (table_has_row_ids(named.table) || named.table->internal || named.index != NULL) {
             sql_fail(c, SQLSTATE_WRONG_OBJECT_TYPE,
                      "KEEP needs a time-series table, and \"%s\" is none", alter->name.name);
+            sql_hint(c, "Convert an ordinary table with create_hypertable(). For a materialized "
+                        "view, use ALTER MATERIALIZED VIEW ... SET RETENTIONS.");
         }
     } else if (!table_can_have_history(named.table) || named.index != NULL) {
         sql_fail(

@@ -143,7 +143,7 @@ static void explain(const struct time_series *s)
     const char *text = options[options[OPTION_KEEP] != NULL ? OPTION_KEEP : OPTION_INHERITED_KEEP];
     const struct keep_clause *k =
         text != NULL ? keep_clause_of_text(s->x->arena, text, true) : NULL;
-    uint64_t ms = k != NULL && k->policy.level_count > 0 ? k->rows_ms : retention_of(s);
+    uint64_t ms = k != NULL && !k->drops ? k->rows_ms : retention_of(s);
     struct buf retention = {0};
     buf_printf(&retention, ms > 0 ? "expire after " : "are kept for ever");
     if (ms > 0) {
