@@ -30,7 +30,7 @@ const char *keep_text_of_table(struct sql_arena *a, const struct table *t)
 
 const char *keep_text_of_database(struct sql_arena *a, const struct database *d)
 {
-    if (d == NULL || d->history.level_count == 0) {
+    if (d == NULL || (d->history.level_count == 0 && d->retention_ms == 0)) {
         return NULL;
     }
     struct buf text = {0};

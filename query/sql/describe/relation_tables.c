@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of pg_catalog that describe databases, relations, columns and comments. */
+#include "proto/cluster_version.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_hidden_tables.h"
@@ -37,7 +38,7 @@ static void fill_database_settings(struct sql_row *r)
             sql_names_add(r->arena, &items, sql_printf(r->arena, "%s=%s", s.name, s.value));
         }
         const char *keep = keep_text_of_database(r->arena, d);
-        if (keep != NULL) {
+        if (keep != NULL && catalog_cluster_version(r->context->catalog) >= CLUSTER_VERSION_5) {
             sql_names_add(r->arena, &items, sql_printf(r->arena, KEEP_SETTING "=%s", keep));
         }
         if (items.count > 0) {
