@@ -161,6 +161,33 @@ class Keep(fixture.ClientTest):
         self.assertLessEqual({"water": "7d", "inside": "7d", "later": "7d"}.items(),
                              self.retentions().items())
 
+    def test_levels_of_a_database_follow_their_transaction(self):
+        self.fill()
+        state = f"SHOW CREATE DATABASE {self.database}; SHOW CREATE TABLE water"
+        before = self.query(state)
+        text = (f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 7d, 1h FOREVER;"
+                "CREATE TABLE inside (ts timestamptz PRIMARY KEY, v int);"
+                "INSERT INTO inside VALUES (now(), 1);")
+        self.query(f"{text} ROLLBACK")
+        self.assertEqual(self.query(state), before)
+        self.query(f"{text} COMMIT")
+        for table in "water", "inside":
+            self.assertIn("7d, 1h FOREVER", self.query(f"SHOW CREATE TABLE {table}"))
+
+    def test_a_database_covers_a_table_that_appears_before_the_commit(self):
+        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 3d")
+        create = "CREATE TABLE other (ts timestamptz PRIMARY KEY, v int)"
+        self.query(f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 9d;\n"
+                   f"\\! psql -Xc '{create}' '{self.dsn}'\nCOMMIT")
+        self.assertEqual(self.retentions()["other"], "9d")
+
+    def test_dumps_and_notices_state_a_keep_without_levels(self):
+        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 3d")
+        self.assertIn("default_keep TO 'ROWS FOR 3d'",
+                      self.run_program("pg_dump", "-Cs", self.dsn).stdout)
+        create = "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int) WITH (keep = 'ROWS FOR 4d')"
+        self.assertIn("expire after 4d", self.run_program("psql", "-Xc", create, self.dsn).stderr)
+
     def test_restore_names_the_shorter_default_that_it_leaves(self):
         self.fill()
         before = self.retentions()

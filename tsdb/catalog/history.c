@@ -3,6 +3,7 @@
 #include "tsdb/catalog/history.h"
 
 #include "base/check.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
 #include "tsdb/catalog/catalog_state.h"
@@ -228,34 +229,49 @@ struct catalog *history_upgrade(const struct catalog *c)
 
 /* --- the policy of a database --- */
 
-static enum err_code impose(struct catalog *c, const struct table *t, const struct database *d,
-                            uint64_t start_ms, struct err *e)
+struct request {
+    struct bytes database;
+    struct history_policy policy;
+    uint64_t retention_ms;
+    uint64_t start_ms;
+    bool drops; /* DROP HISTORY, which changes no retention */
+};
+
+/* Only DROP HISTORY may remove the levels of 'old'. */
+static enum err_code check_levels(const struct history_policy *old, const struct request *r,
+                                  const char *name, struct err *e)
 {
-    uint64_t retention_ms = d->history.level_count > 0 ? d->retention_ms : t->retention_ms;
+    if (!r->drops && r->policy.level_count == 0 && old->level_count > 0) {
+        return history_policy_refuse_omission(old->levels[0].width_ms, name, e);
+    }
+    return history_policy_check_change(old, &r->policy, name, e);
+}
+
+static enum err_code impose(struct catalog *c, const struct table *t, const struct request *r,
+                            struct err *e)
+{
+    uint64_t retention_ms = r->drops ? t->retention_ms : r->retention_ms;
     if (!history_follows_database(t) ||
         (retention_ms == t->retention_ms &&
-         history_policy_has_same_levels(&t->declared.history, &d->history))) {
+         history_policy_has_same_levels(&t->declared.history, &r->policy))) {
         return ERR_OK;
     }
     if (table_need_open(t, e) != ERR_OK) {
         return ERR_FULL;
     }
     struct table *n = table_next_version(t);
-    n->declared.history = d->history;
+    n->declared.history = r->policy;
     n->retention_ms = retention_ms;
-    n->retention_start_ms = start_ms > t->retention_start_ms ? start_ms : t->retention_start_ms;
+    n->retention_start_ms =
+        r->start_ms > t->retention_start_ms ? r->start_ms : t->retention_start_ms;
     n->time_floor = floor_after(t, retention_ms);
     remove_table(c, t);
     enum err_code code = insert_table(c, n, e);
+    if (code == ERR_OK && table_has_history(t)) {
+        code = check_levels(&t->declared.history, r, t->name, e);
+    }
     return code == ERR_OK ? history_follow(c, t, n, e) : code;
 }
-
-struct request {
-    struct bytes database;
-    struct history_policy policy;
-    uint64_t retention_ms;
-    uint64_t start_ms;
-};
 
 static enum err_code read_request(struct bytes request, struct request *r, struct err *e)
 {
@@ -286,16 +302,20 @@ enum err_code history_change_database(const struct catalog *c, struct bytes requ
     }
     struct catalog *n = catalog_copy(c);
     struct database *d = &n->databases[place];
-    code = history_policy_check_change(&d->history, &r.policy, d->name, e);
+    /* From cluster version 6, a start without levels is a KEEP that only sets the retention. */
+    bool is_rows_only =
+        r.policy.level_count == 0 && r.start_ms != 0 && c->cluster_version >= CLUSTER_VERSION_6;
+    r.drops = r.policy.level_count == 0 && !is_rows_only;
+    code = check_levels(&d->history, &r, d->name, e);
     d->history = r.policy;
-    d->history_start_ms = r.start_ms;
-    if (r.policy.level_count > 0) {
+    d->history_start_ms = is_rows_only ? 0 : r.start_ms;
+    if (!r.drops) {
         d->retention_ms = r.retention_ms;
     }
     struct table_range range = catalog_tables_of(c, r.database);
     bool imposes = r.policy.level_count == 0 || r.start_ms != 0;
     for (size_t i = range.first; imposes && i < range.end && code == ERR_OK; i++) {
-        code = impose(n, catalog_table(c, i), d, r.start_ms, e);
+        code = impose(n, catalog_table(c, i), &r, e);
     }
     if (code != ERR_OK) {
         catalog_unref(n);

@@ -59,6 +59,18 @@ static void pass_closure(struct step_walk *w, const struct table *t)
     }
 }
 
+static void pass_closures_of_database(struct step_walk *w, struct bytes database)
+{
+    struct catalog *before = catalog_ref(w->catalog);
+    for (size_t i = 0; i < catalog_list_count(before, CATALOG_CLOSED); i++) {
+        const struct table *t = catalog_list_at(before, CATALOG_CLOSED, i);
+        if (bytes_equal(bytes_str(t->database), database)) {
+            pass_closure(w, t);
+        }
+    }
+    catalog_unref(before);
+}
+
 static enum err_code run_command(struct step_walk *w, const struct definition_step *d,
                                  struct err *e)
 {
@@ -73,8 +85,9 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
     if (d->command == COMMAND_ROLLUP) {
         return ERR_OK; /* this command does not change the catalog */
     }
-    bool alters_database = d->command == COMMAND_ALTER_DATABASE &&
-                           catalog_cluster_version(w->catalog) >= CLUSTER_VERSION_6;
+    bool alters_database =
+        (d->command == COMMAND_ALTER_DATABASE || d->command == COMMAND_KEEP_HISTORY) &&
+        catalog_cluster_version(w->catalog) >= CLUSTER_VERSION_6;
     if (!alters_database && d->command != COMMAND_ALTER_TABLE && d->command != COMMAND_DROP_TABLE) {
         return err_set(e, ERR_INVALID, "this command cannot be a step");
     }
@@ -86,6 +99,9 @@ static enum err_code run_command(struct step_walk *w, const struct definition_st
         return ERR_OK; /* another session has already dropped the table */
     }
     pass_closure(w, t);
+    if (command.kind == COMMAND_KEEP_HISTORY) {
+        pass_closures_of_database(w, object.database);
+    }
     struct catalog *after = NULL;
     enum err_code code = catalog_change(w->catalog, &command, w->index, &after, e);
     if (code == ERR_OK) {

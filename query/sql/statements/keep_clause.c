@@ -258,19 +258,30 @@ static const char *remark_on(const struct table *t, const struct keep_clause *k)
                : NULL;
 }
 
+/* Whether a change of a database can be a step, which commits or rolls back with its transaction. */
+static bool has_database_steps(const struct sql_execution *x)
+{
+    return catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6;
+}
+
+static bool is_whole_transaction(struct sql_execution *x)
+{
+    return sql_transaction_is_fresh(x->transaction) && sql_execution_is_alone(x);
+}
+
 static bool propose(struct sql_execution *x, const char *name, const struct keep_clause *k,
-                    uint64_t start_ms)
+                    uint64_t start_ms, bool waits)
 {
     struct buf policy = {0};
     struct buf body = {0};
-    CHECK(k->drops == (k->policy.level_count == 0));
+    CHECK(k->drops == (k->policy.level_count == 0 && (start_ms == 0 || !has_database_steps(x))));
     history_policy_encode(&k->policy, &policy);
     wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
     wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
     wire_put_uint(&body, PB_KEEP_HISTORY_RETENTION_MS, k->rows_ms);
     wire_put_uint(&body, PB_KEEP_HISTORY_START_MS, start_ms);
     buf_deinit(&policy);
-    return sql_define(x, COMMAND_KEEP_HISTORY, &body, k->drops, ERR_OK);
+    return sql_define(x, COMMAND_KEEP_HISTORY, &body, waits, ERR_OK);
 }
 
 static void tell_of_tables(struct sql_execution *x, const struct catalog *before, const char *name,
@@ -321,7 +332,7 @@ static struct sql_list describe_old_rows(struct sql_execution *x, const struct c
     return warnings;
 }
 
-/* --- a database without levels, for which no single command exists --- */
+/* --- a database without levels --- */
 
 static bool check_database_levels(struct sql_context *c, const char *name,
                                   const struct keep_clause *k)
@@ -335,9 +346,7 @@ static bool set_default_retention(struct sql_execution *x, const char *name, uin
     struct buf body = {0};
     wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, name);
     wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, ms);
-    /* As a step, it commits or rolls back together with the retentions of the tables. */
-    bool is_step = catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6;
-    return sql_define(x, COMMAND_ALTER_DATABASE, &body, is_step, ERR_OK);
+    return sql_define(x, COMMAND_ALTER_DATABASE, &body, has_database_steps(x), ERR_OK);
 }
 
 /* Returns whether the table has changed. */
@@ -364,7 +373,7 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
                            const struct keep_clause *k)
 {
     bool has_changed = false;
-    bool is_alone = sql_transaction_is_fresh(x->transaction) && sql_execution_is_alone(x);
+    bool is_alone = is_whole_transaction(x);
     if (!check_database_levels(x->context, name, k)) {
         return;
     }
@@ -375,8 +384,13 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
     }
     /* The tables commit first, so that the checkpoint which they keep has the old default. */
     if (sql_failed(x->context) ||
-        (is_alone && !sql_transaction_finish(x->transaction, x->context)) ||
-        !set_default_retention(x, name, k->rows_ms)) {
+        (is_alone && !sql_transaction_finish(x->transaction, x->context))) {
+        return;
+    }
+    /* The step also covers the tables that other sessions create before the commit. */
+    bool is_set = has_database_steps(x) ? propose(x, name, k, keep_start_ms(x->context), true)
+                                        : set_default_retention(x, name, k->rows_ms);
+    if (!is_set) {
         return;
     }
     if (has_changed) {
@@ -408,8 +422,9 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         keep_only_rows(x, before, name, k);
         return;
     }
+    bool waits = k->drops || (has_database_steps(x) && !is_whole_transaction(x));
     struct sql_list old_rows = describe_old_rows(x, before, name, k);
-    if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context))) {
+    if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context), waits)) {
         return;
     }
     if (k->drops) {
@@ -441,7 +456,7 @@ void keep_set_default(struct sql_execution *x, const char *name, const char *tex
         sql_hint(c, "ALTER DATABASE ... DROP HISTORY removes it, with the history of the tables.");
     } else if (!sql_failed(c) && keep_is_available(c) && sql_need_database(x, name)) {
         if (k->policy.level_count > 0) {
-            (void)propose(x, name, k, 0);
+            (void)propose(x, name, k, 0, false);
         } else if (check_database_levels(c, name, k)) {
             (void)set_default_retention(x, name, k->rows_ms);
         }

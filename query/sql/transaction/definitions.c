@@ -15,6 +15,8 @@
 
 #include "base/mem.h"
 #include "proto/cluster_version.h"
+#include "proto/tidemark/log/v1/log.fields.h"
+#include "proto/wire_message.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/transaction/transaction_apply.h"
 
@@ -193,14 +195,27 @@ static bool define_now(struct sql_transaction *t, struct sql_context *c,
 
 /* --- choosing when DDL takes effect --- */
 
-static bool can_be_step(struct sql_transaction *t, enum command_kind kind)
+/* A database's DROP HISTORY, which has no start, remains a command of its own where it can, because
+ * a full disk accepts that. */
+static bool is_database_step(const struct sql_transaction *t, const struct sql_definition *d)
 {
+    if (d->kind != COMMAND_KEEP_HISTORY) {
+        return d->kind == COMMAND_ALTER_DATABASE;
+    }
+    uint64_t start_ms = 0;
+    const struct wire_target fields[] = {wire_to_uint(PB_KEEP_HISTORY_START_MS, &start_ms)};
+    return t->definitions.steps.size > 0 || (WIRE_READ(d->body, fields) && start_ms != 0);
+}
+
+static bool can_be_step(struct sql_transaction *t, const struct sql_definition *d)
+{
+    enum command_kind kind = d->kind;
     struct catalog *catalog = t->backend->catalog(t->backend->self);
     uint32_t version = catalog_cluster_version(catalog);
     catalog_unref(catalog);
     return version >= CLUSTER_VERSION_3 && t->now.deferred_count == 0 &&
            (kind == COMMAND_ALTER_TABLE || kind == COMMAND_DROP_TABLE || kind == COMMAND_ACCESS ||
-            (kind == COMMAND_ALTER_DATABASE && version >= CLUSTER_VERSION_6));
+            (is_database_step(t, d) && version >= CLUSTER_VERSION_6));
 }
 
 static bool define_later(struct sql_transaction *t, struct sql_context *c,
@@ -235,7 +250,7 @@ bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
     }
     bool waits =
         definition->destructive || t->now.deferred_count > 0 || breaks_steps(t, definition);
-    if ((waits || t->definitions.steps.size > 0) && can_be_step(t, definition->kind)) {
+    if ((waits || t->definitions.steps.size > 0) && can_be_step(t, definition)) {
         return define_later(t, c, definition, true, refusal);
     }
     if (waits && t->definitions.steps.size > 0) {
