@@ -156,7 +156,8 @@ class Query(Step):
             if any(row not in history.rows for row in table.rows):
                 run.facts.add("history lacks stored rows")
             has_doubt = "repeats" in history.announced and run.told(words=DOUBT)
-            if has_doubt and history.doubted:
+            # A query names only one gap, so a doubt can hide an announced one.
+            if has_doubt and (history.doubted or (self.needs(table) - {"job"}) & history.announced):
                 run.facts.add("unknown old values")
             is_stale = "changes" in history.announced and run.told([self.table], STALE)
             # The audit cannot follow the old values of a column that history lacks elsewhere.
