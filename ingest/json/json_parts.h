@@ -157,6 +157,15 @@ MUST_CHECK enum err_code json_values_unquote(struct bytes string, struct buf *ou
 
 /* --- json_times.c --- */
 
+/* Whether the request names a format of dates other than ISO 8601. */
+static inline bool json_times_have_format(const struct json_values *v)
+{
+    return v->date_format.kind > TIME_RFC3339;
+}
+
+/* Rewrites a date in the request's format as ISO 8601. No zone or offset changes the day. */
+MUST_CHECK enum err_code json_times_read_day(struct json_values *v, const struct json_member *m,
+                                             struct bytes *out, struct err *e);
 /* Parses a time. Returns ERR_STATE if a clock change skips or repeats it, with *time_ns set to the
  * later instant. */
 MUST_CHECK enum err_code json_times_read(struct json_values *v, const struct json_member *m,

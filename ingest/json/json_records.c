@@ -349,7 +349,7 @@ static bool takes_instant(const struct json_records *j, const struct json_member
     }
     return table_time_unit_ns(t) != 0 &&
            (m->kind >= JSON_KIND_STRING || j->values.time_format.kind != TIME_AUTO ||
-            j->values.date_format.kind > TIME_RFC3339);
+            json_times_have_format(&j->values));
 }
 
 static void note_fresh(struct json_records *j, struct json_column *c, enum sql_record_type type)
@@ -485,10 +485,13 @@ static enum err_code add_member(struct json_records *j, struct json_column *c,
         if (m->kind >= JSON_KIND_ARRAY && c->target != JSON_TO_JSON) {
             return err_set(e, ERR_INVALID, "a tag must be a string, a number or a boolean");
         }
-        struct bytes text = {0};
-        enum err_code code = json_values_text(&j->values, m, &text, e);
+        bool is_time = !j->columns.is_plain && json_times_have_format(&j->values) &&
+                       (c->target == JSON_TO_DATE || c->target == JSON_TO_INSTANT);
+        struct sql_record_value tag = {0};
+        enum err_code code =
+            json_values_convert(&j->values, m, is_time ? c->target : JSON_TO_TEXT, &tag, e);
         if (code == ERR_OK) {
-            add_tag(j, c, text);
+            add_tag(j, c, tag.text);
         }
         return code;
     }

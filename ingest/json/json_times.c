@@ -2,6 +2,7 @@
 /* Reads the times of JSON records, and rounds them for their table. */
 #include "base/text/ascii.h"
 #include "base/text/calendar.h"
+#include "base/text/utc_text.h"
 #include "csv/csv_name.h"
 #include "ingest/json/json_parts.h"
 
@@ -141,6 +142,43 @@ static enum err_code read_string(struct json_values *v, struct bytes text, int64
                                                                    : code;
 }
 
+static enum err_code refuse_format(const struct json_values *v, const struct json_member *m,
+                                   struct err *e)
+{
+    return err_set(e, ERR_INVALID, "%s does not have the time format %s",
+                   csv_name_shown(m->value).text, time_text_format_name(&v->date_format));
+}
+
+enum err_code json_times_read_day(struct json_values *v, const struct json_member *m,
+                                  struct bytes *out, struct err *e)
+{
+    const struct time_format *format = &v->date_format;
+    struct bytes text = {0};
+    enum err_code code = json_values_text(v, m, &text, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    int64_t time_ms = 0;
+    char printed[UTC_TEXT_SIZE];
+    if (format->kind == TIME_SERIAL && time_text_parse(format, text, 3, &time_ms, NULL) == ERR_OK) {
+        text = bytes_str(utc_text_print(time_ms, 3, printed));
+    }
+    struct time_moment day;
+    bool has_format =
+        format->kind == TIME_PATTERN
+            ? time_moment_pattern(format->pattern, text, &day)
+            : format->kind != TIME_SERIAL &&
+                  time_moment_written((enum time_order)(format->kind - TIME_YMD), text, &day, NULL);
+    if (!has_format && !time_moment_rfc3339(text, &day)) {
+        return refuse_format(v, m, e);
+    }
+    buf_reset(&v->scratch);
+    buf_printf(&v->scratch, "%04d-%02d-%02d", (int)day.date.year, (int)day.date.month,
+               (int)day.date.day);
+    *out = arena_copy(&v->arena, buf_bytes(&v->scratch));
+    return ERR_OK;
+}
+
 enum err_code json_times_read(struct json_values *v, const struct json_member *m, int64_t *time_ns,
                               struct err *e)
 {
@@ -149,12 +187,11 @@ enum err_code json_times_read(struct json_values *v, const struct json_member *m
     if (code != ERR_OK) {
         return code;
     }
-    if (v->date_format.kind > TIME_RFC3339) {
+    if (json_times_have_format(v)) {
         code = read_date(v, v->date_format.kind, text, time_ns);
         code = code == ERR_INVALID ? read_date(v, TIME_RFC3339, text, time_ns) : code;
         if (code == ERR_INVALID) {
-            return err_set(e, code, "%s does not have the time format %s",
-                           csv_name_shown(m->value).text, time_text_format_name(&v->date_format));
+            return refuse_format(v, m, e);
         }
     } else {
         code = json_kind_is_number(m->kind) ? read_epoch(v, text, m->kind, time_ns)

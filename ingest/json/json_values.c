@@ -247,13 +247,17 @@ static enum err_code convert_instant(struct json_values *v, const struct json_me
                                      struct sql_record_value *out, struct err *e)
 {
     int64_t time_ns = 0;
+    /* SQL reads 03/04/2026 with the month first, so the next record must not get the other order. */
+    enum time_kind named = v->date_format.kind;
+    v->date_format.kind = named == TIME_AUTO && v->unit_ns == 0 ? TIME_RFC3339 : named;
     enum err_code code = json_times_read(v, m, &time_ns, e);
+    v->date_format.kind = named;
     if (code == ERR_STATE && v->options.always_refuses) {
         return ERR_INVALID;
     }
     if (code != ERR_OK && (code != ERR_STATE || v->unit_ns != 0)) {
         out->type = SQL_RECORD_STRING;
-        return v->unit_ns == 0 && json_kind_is_string(m->kind)
+        return v->unit_ns == 0 && json_kind_is_string(m->kind) && !json_times_have_format(v)
                    ? json_values_text(v, m, &out->text, e)
                    : ERR_INVALID;
     }
@@ -311,6 +315,9 @@ enum err_code json_values_convert(struct json_values *v, const struct json_membe
     case JSON_TO_INSTANT:
         return convert_instant(v, m, out, e);
     case JSON_TO_DATE:
+        if (json_times_have_format(v)) {
+            return json_times_read_day(v, m, &out->text, e);
+        }
         return json_kind_is_number(m->kind) ? convert_instant(v, m, out, e)
                                             : json_values_text(v, m, &out->text, e);
     case JSON_TO_JSON:

@@ -312,8 +312,12 @@ enum err_code ingest_json_read_parameters(struct http_request *http, struct json
                                .time_field = bytes_str(ingest_parameter(http, "time")),
                                .time_unit = bytes_str(ingest_parameter(http, "precision")),
                                .time_zone = bytes_str(ingest_parameter(http, "time_zone"))};
+    struct bytes format = bytes_str(ingest_parameter(http, "time_format"));
     if (r->time_unit.size == 0) {
-        r->time_unit = bytes_str(ingest_parameter(http, "time_format"));
+        r->time_unit = format;
+    } else if (format.size > 0) {
+        return err_set(e, ERR_INVALID,
+                       "precision and time_format both say how to read times: give only one");
     }
     for (enum json_option i = 0; i < JSON_OPTION_COUNT; i++) {
         const char *value = http_request_parameter(http, json_option_name(i));
