@@ -184,6 +184,18 @@ class Services(Case):
                                               for at, v in s["values"]]
                  for s in want.json()["data"]["result"]}, text)
 
+    def test_lists_of_labels_need_no_quotes(self):
+        labels = {"k8s.pod": "p", "9/é-x": "q"}
+        self.write(Series({"__name__": "g", **labels}, [(1000, 3)]))
+        for text in ("sum by (k8s.pod, 9/é-x) (g)*2", 'sum(g*2) by ("k8s.pod", 9/é-x)',
+                     "sum by (k8s.pod) (g) + on (k8s.pod) group_left (9/é-x) g"):
+            (series,) = self.client.query(text, 2)
+            self.assertEqual(dict(labels_of(series)), labels)
+            self.assertEqual(number(messages.read_sample(2, items(series, 2)[0])[1]), 6)
+            other = web.get(self.nodes.https[0], "/prometheus/m/api/v1/query",
+                            query={"query": text})
+            self.assertIn("parse error", other.json()["error"])
+
     def test_an_instant_query_has_float_histograms_a_lookback_and_warnings(self):
         self.write(Series({"__name__": "h"}, histograms=[histogram(1, [1, 2], 3.0)]))
         (series,) = self.client.query("h", 100)

@@ -234,6 +234,20 @@ static void scan_word(struct promql_parser *p, struct promql_token *t)
     t->number = is_infinite ? INFINITY : NAN;
 }
 
+static bool is_bare_label_byte(int c)
+{
+    return c > ' ' && strchr("(),\"'`", c) == NULL;
+}
+
+static void scan_bare_label(struct promql_parser *p, struct promql_token *t)
+{
+    while (is_bare_label_byte(peek(p, 0))) {
+        p->at++;
+    }
+    t->kind = PROMQL_TOKEN_STRING;
+    t->text = text_since(p, t->position);
+}
+
 static void scan_symbol(struct promql_parser *p, struct promql_token *t)
 {
     static const char *const pairs[] = {"==", "!=", "<=", ">=", "=~", "!~", "</", ">/"};
@@ -250,6 +264,7 @@ static void scan_symbol(struct promql_parser *p, struct promql_token *t)
     p->at += size;
     p->in_brackets = c == '[' || (p->in_brackets && c != ']');
     p->in_braces = c == '{' || (p->in_braces && c != '}');
+    p->in_bare_labels &= c != ')';
     t->kind = PROMQL_TOKEN_SYMBOL;
     t->text = text_since(p, t->position);
 }
@@ -260,7 +275,9 @@ struct promql_token promql_advance(struct promql_parser *p)
     skip_space(p);
     struct promql_token t = {.position = (uint32_t)p->at};
     int c = peek(p, 0);
-    if (ascii_is_digit(c) || (c == '.' && ascii_is_digit(peek(p, 1)))) {
+    if (p->in_bare_labels && is_bare_label_byte(c)) {
+        scan_bare_label(p, &t);
+    } else if (ascii_is_digit(c) || (c == '.' && ascii_is_digit(peek(p, 1)))) {
         scan_number(p, &t);
     } else if (c == '"' || c == '\'' || c == '`') {
         scan_string(p, &t);

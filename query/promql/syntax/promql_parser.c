@@ -53,6 +53,7 @@ void promql_node_add(struct promql_parser *p, struct promql_node *n, struct prom
 static struct sql_list parse_labels(struct promql_parser *p)
 {
     struct sql_list names = {0};
+    p->in_bare_labels = p->request->has_bare_labels;
     promql_expect(p, "(");
     while (!promql_accept(p, ")")) {
         struct bytes *name = sql_take(p->arena, sizeof *name);

@@ -29,6 +29,8 @@ struct promql_request {
     int64_t step_ms;              /* 0: an instant query, whose start is its end */
     int64_t lookback_ms;          /* how old the sample of an instant selector may be */
     struct bytes external_labels; /* a label set that every stored series gets */
+    /* A name in a list such as by (k8s.pod) needs no quotes. Thanos drops them. */
+    bool has_bare_labels;
 };
 
 /* The values are the letters used in promql_function.signature. */
@@ -188,6 +190,7 @@ struct promql_parser {
     size_t at;                 /* the offset at which 'token' ends */
     bool in_brackets;          /* inside [ ], a colon is a symbol rather than part of a name */
     bool in_braces;            /* inside { }, Inf and NaN are names rather than numbers */
+    bool in_bare_labels;       /* inside a list of labels whose names need no quotes */
     uint32_t depth;
 };
 

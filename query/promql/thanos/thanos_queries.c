@@ -25,6 +25,7 @@ static struct promql_request request_of(const struct thanos_exchange *x)
                                                   : PROMQL_LOOKBACK_MS,
         .external_labels =
             promql_labels_filter(x->common.arena, x->external_labels, x->replica_labels, false),
+        .has_bare_labels = true,
     };
     if (x->method == THANOS_QUERY_RANGE) {
         r.end_ms = x->period.to_ms;
