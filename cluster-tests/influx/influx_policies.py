@@ -96,6 +96,12 @@ class Policies(unittest.TestCase):
         self.rows("one", "SELECT sum(w) INTO sums.total FROM autogen.e")
         self.assertEqual(self.rows("one", "SELECT w FROM e"), [[0, 2], [1, 4]])
 
+    def test_into_within_one_policy_updates_in_place_as_in_influxdb(self):
+        self.write("e w=2 0\ne w=4 1", db="same")
+        self.rows("same", "SELECT w * 10 AS w INTO e FROM e GROUP BY *")
+        self.rows("same", "SELECT sum(w) INTO autogen.e FROM e")
+        self.assertEqual(self.rows("same", "SELECT w, sum FROM e"), [[0, 20, 60], [1, 40, None]])
+
     def test_a_longer_default_extends_the_tables_of_the_old_one(self):
         self.rows("", "CREATE DATABASE brief WITH DURATION 1d")
         self.write("e w=1", db="brief")
