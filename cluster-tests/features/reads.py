@@ -159,6 +159,9 @@ class Query(Step):
             # A query names only one gap, so a doubt can hide an announced one.
             if has_doubt and (history.doubted or (self.needs(table) - {"job"}) & history.announced):
                 run.facts.add("unknown old values")
+            if has_doubt and "RunRule" in run.facts:  # such a run resolves no alert
+                found = {key: value for key, value in found.items() if key in wanted}
+                is_right |= equals(wanted)
             is_stale = "changes" in history.announced and run.told([self.table], STALE)
             # The audit cannot follow the old values of a column that history lacks elsewhere.
             if is_stale and (self.needs(table) - {"job"}) & history.announced:

@@ -114,6 +114,9 @@ class Restore(Step):
         has_checkpoint = self.check_checkpoints(run)
         prediction = run.client.sql(f"{text} DRY RUN")
         reply = run.sql(text, QUOTAS, may_fail=True)
+        if any("could not create unique index" in warning for warning in reply.warnings) and any(
+                len({row.key for row in t.rows}) < len(t.rows) for t in run.db.tables.values()):
+            raise Astray("live rows violate an old key, and a dry run tests no constraint")
         if "repeated at a quota" not in run.facts and (
                 (prediction.rows, prediction.error) != (reply.rows, reply.error)
                 or [text for text in prediction.warnings if GAP not in text] != reply.warnings):
