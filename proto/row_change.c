@@ -9,6 +9,7 @@
 #include "proto/wire_message.h"
 
 enum { COMPRESSED_SIZE_MIN = 16 * LIMIT_KIB, DIFFERENCE = 255 };
+enum { PB_ROW_CHANGE_IS_MOVE = 8 };
 
 static void exclusive_or(uint8_t *data, struct bytes with)
 {
@@ -58,6 +59,17 @@ void row_change_put(struct buf *body, const struct row_change *change)
     }
 }
 
+void row_change_mark_move(struct buf *body)
+{
+    wire_put_uint(body, PB_ROW_CHANGE_IS_MOVE, 1);
+}
+
+bool row_change_is_move(struct bytes body)
+{
+    bool is_move = false;
+    return wire_read_one(body, wire_to_bool(PB_ROW_CHANGE_IS_MOVE, &is_move)) && is_move;
+}
+
 static enum err_code refuse(struct err *e)
 {
     return err_set(e, ERR_INVALID, "a row change of the transaction is malformed");
@@ -94,6 +106,7 @@ enum err_code row_change_read(const struct step *step, struct row_change *out, s
         wire_to_bytes(PB_ROW_CHANGE_OLD_ROWS, &out->old_rows),
         wire_to_bytes(PB_ROW_CHANGE_NEW_ROWS, &out->new_rows),
         wire_to_uint32(PB_ROW_CHANGE_PRECISION, &out->precision),
+        wire_to_bool(PB_ROW_CHANGE_IS_MOVE, &(bool){false}),
     };
     bool is_read = WIRE_READ_STRICT(step->body, fields);
     bool updates = has_new_rows(step->kind);

@@ -31,6 +31,10 @@ struct row_change {
 /* Appends the body of a step. The old and new rows in 'change' must be uncompressed
  * WriteRequests. */
 void row_change_put(struct buf *body, const struct row_change *change);
+/* Marks a removal as part of an UPDATE, which writes the rows again in later steps, usually with
+ * another time or series. Only kept checkpoints read the mark. Cluster version 6. */
+void row_change_mark_move(struct buf *body);
+bool row_change_is_move(struct bytes body);
 /* Reads a STEP_UPDATE_ROWS or STEP_REMOVE_ROWS without decompressing its rows. The result borrows
  * from the step. ERR_INVALID: the step is malformed. */
 MUST_CHECK enum err_code row_change_read(const struct step *step, struct row_change *out,

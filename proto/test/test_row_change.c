@@ -54,6 +54,22 @@ TEST(row_change, a_body_must_fit_its_kind_and_have_only_known_fields)
     buf_deinit(&scratch);
 }
 
+TEST(row_change, a_removal_can_be_marked_as_a_move)
+{
+    struct buf body = {0};
+    struct row_change read;
+    row_change_put(&body, &(struct row_change){.row_count = 2, .old_rows = bytes_str("old")});
+    EXPECT(!row_change_is_move(buf_bytes(&body)));
+    row_change_mark_move(&body);
+    EXPECT(row_change_is_move(buf_bytes(&body)));
+    EXPECT_OK(row_change_read(&(struct step){STEP_REMOVE_ROWS, buf_bytes(&body)}, &read, NULL));
+    EXPECT_UINT(read.row_count, 2);
+    expect_rows(read.old_rows, bytes_str("old"));
+    body.size--;
+    EXPECT(!row_change_is_move(buf_bytes(&body)));
+    buf_deinit(&body);
+}
+
 TEST(row_change, rows_that_do_not_shrink_stay_plain)
 {
     struct buf noise = {0};

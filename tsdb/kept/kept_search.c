@@ -4,6 +4,7 @@
 
 #include "proto/archive_event.h"
 #include "proto/cluster_version.h"
+#include "proto/row_change.h"
 #include "proto/table_steps.h"
 #include "proto/wire_message.h"
 #include "tsdb/catalog/catalog_lists.h"
@@ -237,7 +238,8 @@ static struct damage damage_of(const struct logged_effect *x)
     case EFFECT_UPDATE:
         return (struct damage){DAMAGE_EDITS, KEPT_UPDATE, x->old_count};
     case EFFECT_REMOVE:
-        return (struct damage){DAMAGE_EDITS, KEPT_DELETE, x->old_count};
+        return (struct damage){
+            DAMAGE_EDITS, row_change_is_move(x->body) ? KEPT_UPDATE : KEPT_DELETE, x->old_count};
     case EFFECT_DELETE_RANGE:
         return damage_of_range(x);
     case EFFECT_RETAG:

@@ -141,8 +141,10 @@ void sql_editor_end_requests(struct sql_row_editor *r, struct requests *q)
         buf_reset(&new);
     }
     if (row_count > 0 && r->changes_rows) {
+        x->transaction->statement->moves_rows = r->edit.assigned.count > 0;
         (void)sql_transaction_change_rows(x->transaction, x->context, r->table, row_count, &old,
                                           &new);
+        x->transaction->statement->moves_rows = false;
     }
     buf_deinit(&q->numbers);
     buf_deinit(&old);
