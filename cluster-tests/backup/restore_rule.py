@@ -129,6 +129,52 @@ class Rows(RuleCase):
         self.sql("UPDATE t SET n = 0 WHERE n = 7")
         self.refuses("55000", backup, "no key")
 
+    def test_rows_that_an_update_has_moved_are_not_doubled_silently(self):
+        hosts = "INSERT INTO t SELECT to_timestamp(i), 'h' FROM generate_series(1, 50) i"
+        for table, change in (([METERS, fill("a")], "k = 'b'"), (PAIRS, "id = -id"),
+                              ([HYPERTABLE, hosts], "time = time + interval '1 day'")):
+            self.sql("DROP TABLE IF EXISTS t", *table)
+            backup, count = self.saved(), self.value("SELECT count(*) FROM t")
+            self.mistake(f"UPDATE t SET {change}")
+            self.refuses("55000", "TABLE t", "precedes an update")
+            self.refuses("55000", f"DATABASE {self.database}", "(twice|precedes an update)")
+            self.restore(backup)
+            self.said(f"up to {count} restored rows are old versions.* AS")
+
+    def test_a_small_update_after_a_backup_is_reported(self):
+        self.sql(*PAIRS, "SELECT pg_create_restore_point('p')")
+        backup = self.saved()
+        self.sql("UPDATE t SET id = 99 WHERE id = 1")
+        self.restore(backup)
+        self.said("up to 1 restored rows are old versions")
+
+    def test_a_delete_with_new_rows_is_no_update(self):
+        self.sql(METERS, fill("a"))
+        self.mistake(f"BEGIN; DELETE FROM t WHERE v = 1; {fill('b')}; COMMIT")
+        self.assertEqual((self.restore(), self.warnings), ({"t": (False, 72, 0)}, []))
+
+    def test_a_column_that_was_added_again_is_reported_without_a_key(self):
+        self.sql(HYPERTABLE, "INSERT INTO t VALUES ('epoch', 'h', 1, 'n')")
+        self.mistake("ALTER TABLE t DROP note")
+        self.sql("ALTER TABLE t ADD note text")
+        self.assertEqual(self.restore(), {"t": (False, 0, 1)})
+        self.said('1 present rows .* column "note".* AS')
+
+    def test_a_changed_copy_without_the_old_key_is_refused(self):
+        self.sql(*PAIRS)
+        backup = self.saved()
+        self.sql("CREATE TABLE u AS SELECT id, lower(a) AS a, b FROM t", "DROP TABLE t",
+                 "ALTER TABLE u RENAME TO t")
+        self.refuses("55000", backup, "no key")
+
+    def test_a_cascade_is_reported(self):
+        self.sql(*PAIRS, "CREATE TABLE u (id int REFERENCES t ON DELETE CASCADE)",
+                 "INSERT INTO u VALUES (1)")
+        self.mistake("DELETE FROM t")
+        self.restore()
+        self.said('needs its own RESTORE: delete ."u"')
+        self.assertEqual(self.restore("TABLE u"), {"u": (False, 1, 0)})
+
     def test_other_values_and_tags_are_counted(self):
         self.sql(*PAIRS, "ALTER TABLE t RENAME TO o", METERS, fill("a"), fill("b"))
         self.mistake("UPDATE o SET a = NULL; UPDATE t SET g = 'x' WHERE k = 'a'")

@@ -196,6 +196,8 @@ class Judge:
             run.facts |= facts if self.statement.table else set()
             is_heir = live and live.lineage == source.lineage
             refusal = f'cannot restore table "{name}": ' + "(?!the name)" * bool(is_heir)
+            if live and live.kind.duplicates == "add" and "other storage" in facts:
+                run.told([name], "was dropped and added again")
             if error and (self.statement.table or run.told([name], refusal)):
                 self.judge_refusal(name, source, facts)
                 run.told(source.views, "cannot restore")
@@ -275,6 +277,8 @@ class Judge:
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
         self.explain_warnings(name, live, outcome, taken)
+        if outcome.added and "since Update" in facts:
+            run.told([name], f"up to {len(outcome.added)} restored rows are old versions")
         if not self.statement.label and not self.statement.new:
             self.judge_choice(name, source, table, facts)
 

@@ -92,7 +92,8 @@ class Restore:
         """Returns the number of restored rows, or None for the refusal after an update."""
         text = f"RESTORE TABLE {self.table}{run.kept[1]}"
         answer = answers.ask(run.own, text)
-        if answer.error == "55000" and not self.key and self.precedes_update(run):
+        if answer.error == "55000" and self.precedes_update(run) and (
+                not self.key or "rows twice" in answer.message):
             return None
         if answer.error:
             raise Difference(f"error {answer.error}", f"{answer.message}, in: {text}")

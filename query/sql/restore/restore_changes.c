@@ -83,6 +83,34 @@ static void tell_undone(const struct account *a)
     }
 }
 
+static bool refers_to(const struct table *t, uint64_t parent_id)
+{
+    bool refers = false;
+    for (size_t i = 0; t != NULL && i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        refers |= k->kind == CONSTRAINT_FOREIGN_KEY && k->parent_id == parent_id;
+    }
+    return refers;
+}
+
+/* The user may not know that a change has cascaded. */
+static void warn_of_children(const struct account *a)
+{
+    for (size_t i = 0, count = 0; i < a->chosen->causes.count && count < TOLD_MAX; i++) {
+        const struct kept_cause *c = &a->chosen->causes.items[i];
+        bool may_cascade =
+            c->kind == KEPT_DELETE || c->kind == KEPT_TRUNCATE || c->kind == KEPT_UPDATE;
+        if (may_cascade && !restore_names_object(a->r, c) &&
+            refers_to(catalog_relation(a->r->source.catalog, c->relation_id), a->r->relation_id)) {
+            count++;
+            RESTORE_WARN(
+                a->r,
+                "a table that refers to \"%s\" has changed too, and needs its own RESTORE: %s",
+                a->r->tree->name.name, change_text(a, c, a->chosen->index));
+        }
+    }
+}
+
 /* --- later changes --- */
 
 /* A peer may have released a checkpoint that this node keeps. */
@@ -115,6 +143,18 @@ static void collect_uncovered(const struct account *a, const struct kept_causes 
     }
 }
 
+static const char *consequence_of(enum kept_kind kind)
+{
+    if (kind == KEPT_UPDATE) {
+        return "RESTORE changes no live row, and adds the old version of one with a new key or "
+               "time; AS shows the old values";
+    }
+    return kind == KEPT_IMPORT
+               ? "RESTORE changes no live row; with AS it shows the values of the checkpoint"
+               : "The rows that it has removed come back too if the checkpoint has them, and newer "
+                 "ones stay lost";
+}
+
 static void warn_of_uncovered(const struct account *a)
 {
     struct kept_causes later = {0};
@@ -128,12 +168,8 @@ static void warn_of_uncovered(const struct account *a)
             continue;
         }
         count++;
-        RESTORE_WARN(
-            a->r, "a later change has no checkpoint: %s. %s", change_text(a, c, 0),
-            c->kind == KEPT_UPDATE || c->kind == KEPT_IMPORT
-                ? "RESTORE changes no live row; with AS it shows the values of the checkpoint"
-                : "The rows that it has removed come back too if the checkpoint has them, and "
-                  "newer ones stay lost");
+        RESTORE_WARN(a->r, "a later change has no checkpoint: %s. %s", change_text(a, c, 0),
+                     consequence_of(c->kind));
     }
     if (count < later.count) {
         RESTORE_WARN(a->r,
@@ -226,5 +262,7 @@ void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *
     warn_of_later_checkpoints(&a);
     if (restore_is_of_database(r)) {
         warn_of_earlier_drops(&a);
+    } else if (!restore_is_copy(r)) {
+        warn_of_children(&a);
     }
 }

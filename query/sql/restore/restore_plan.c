@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tries the definitions of a RESTORE on a private catalog, so that a refusal changes nothing. */
+#include <inttypes.h>
+
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/bucket_map.h"
 #include "sql/restore/row_matcher.h"
 #include "sql/statements/keep_clause.h"
+#include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
@@ -106,30 +109,55 @@ static int64_t first_time_of(const struct restorer *r, const struct field_map *m
     return first > map->live->time_floor ? first : map->live->time_floor;
 }
 
-/* Whether a kept checkpoint or a rewrite without lineage shows that values may have changed since the source. */
-static bool is_updated(const struct restorer *r, const struct field_map *map)
+/* The kinds of the table's changes after the source, as bits. */
+static uint32_t later_kinds(const struct restorer *r, const struct kept_causes *causes,
+                            const struct table *live)
 {
-    bool is = !map->is_traced && field_map_may_descend(map->old, map->live) &&
-              map->old->id != map->live->id;
-    for (size_t i = 0; i < r->kept.count; i++) {
-        const struct kept_causes *causes = &r->kept.items[i].causes;
-        for (size_t k = 0; k < causes->count; k++) {
-            const struct kept_cause *cause = &causes->items[k];
-            is |= cause->kind == KEPT_UPDATE &&
-                  cause->relation_id == table_relation_id(map->live) &&
-                  (r->is_foreign || cause->index > r->source.view->index);
+    uint32_t kinds = 0;
+    for (size_t i = 0; i < causes->count; i++) {
+        const struct kept_cause *cause = &causes->items[i];
+        if (cause->relation_id == table_relation_id(live) &&
+            (r->is_foreign || cause->index > r->source.view->index)) {
+            kinds |= 1U << cause->kind;
         }
     }
-    return is;
+    return kinds;
 }
 
-/* Whether the rows of an ordinary table that match no old row can be taken for new ones. */
+static uint32_t later_kept_kinds(const struct restorer *r, const struct table *live)
+{
+    uint32_t kinds = 0;
+    for (size_t i = 0; i < r->kept.count; i++) {
+        kinds |= later_kinds(r, &r->kept.items[i].causes, live);
+    }
+    return kinds;
+}
+
+/* Whether updates are the only changes since the source, so that a missing row has another key now.
+ * A backup may be older than the list of changes. */
+static bool is_only_updated(const struct restorer *r, const struct field_map *map)
+{
+    return r->tree->backup == NULL && restore_records_lineage(r) &&
+           restore_is_same(r, map->old, map->live) &&
+           (later_kept_kinds(r, map->live) | later_kinds(r, &r->kept.uncovered, map->live)) ==
+               1U << KEPT_UPDATE;
+}
+
+static bool is_rewritten_without_lineage(const struct field_map *map)
+{
+    return !map->is_traced && field_map_may_descend(map->old, map->live) &&
+           map->old->id != map->live->id;
+}
+
+/* Whether the rows of an ordinary table that match no old row can be taken for new ones. A
+ * successor that lacks the old key, as after CREATE TABLE AS, may have changed copies. */
 static bool can_tell_new_rows(const struct restorer *r, const struct field_map *map)
 {
     bool is_created_again =
         restore_find_heir(r, map->old) == NULL && map->live->index_created > r->source.view->index;
     return !r->is_foreign && r->tree->as.name == NULL &&
-           (map->old->id == map->live->id || is_created_again);
+           (map->old->id == map->live->id ||
+            (is_created_again && primary_key_of(map->old) == NULL));
 }
 
 static const char *find_required_field(const struct field_map *map)
@@ -144,18 +172,47 @@ static const char *find_required_field(const struct field_map *map)
     return NULL;
 }
 
-/* Compares the rows only if the result can be a refusal. */
+/* A column that was dropped and added again before this statement, or NULL. */
+static const char *find_emptied_column(const struct field_map *map, const struct table *before)
+{
+    for (size_t i = 1; i < map->old->column_count; i++) {
+        if (!map->columns[i].is_compared && map->columns[i].place < before->column_count) {
+            return map->live->columns[map->columns[i].place].name;
+        }
+    }
+    return NULL;
+}
+
+/* Compares the rows only if the result can be a refusal or a warning. */
 static void check_rows(struct restorer *r, const struct restore_item *item,
-                       const struct field_map *map)
+                       const struct field_map *map, const struct table *before)
 {
     struct sql_context *c = r->x->context;
+    bool has_key = row_matcher_has_key(map);
     const char *required = find_required_field(map);
+    const char *emptied = has_key ? NULL : find_emptied_column(map, before);
     bool is_ordinary = table_has_row_ids(map->live);
-    bool is_unsure = is_updated(r, map) || (is_ordinary && !can_tell_new_rows(r, map));
-    bool may_double = !row_matcher_has_key(map) && (is_unsure || is_ordinary);
+    bool is_updated = (later_kept_kinds(r, map->live) & 1U << KEPT_UPDATE) != 0;
+    bool is_unsure = is_updated || is_rewritten_without_lineage(map) ||
+                     (is_ordinary && !can_tell_new_rows(r, map));
+    /* Without FROM, restore_changes.c has warned of the small updates. */
+    bool may_have_moved =
+        is_updated || ((r->tree->backup != NULL || r->tree->checkpoint != 0) &&
+                       (later_kinds(r, &r->kept.uncovered, map->live) & 1U << KEPT_UPDATE) != 0);
+    bool may_double = may_have_moved || (!has_key && (is_unsure || is_ordinary));
     struct restore_item trial = *item;
-    if ((required == NULL && !may_double) ||
-        !restore_rows(&r->source, &trial, item->old, INT64_MAX) || trial.restored_count == 0) {
+    if ((required == NULL && emptied == NULL && !may_double) ||
+        !restore_rows(&r->source, &trial, item->old, INT64_MAX)) {
+        return;
+    }
+    if (emptied != NULL && trial.counts.present > 0) {
+        RESTORE_WARN(r,
+                     "%" PRIu64
+                     " present rows of \"%s\" may lack their old values, because column \"%s\" was "
+                     "dropped and added again: use AS with an unused name to see them",
+                     trial.counts.present, item->name, emptied);
+    }
+    if (trial.restored_count == 0) {
         return;
     }
     if (required != NULL) {
@@ -169,6 +226,18 @@ static void check_rows(struct restorer *r, const struct restore_item *item,
             "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
             item->name);
         sql_hint(c, RESTORE_HINT_AS);
+    } else if (is_updated && is_only_updated(r, map)) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "\"%s\" would have %" PRIu64
+                 " rows twice, because an UPDATE has changed their key, time or tags",
+                 item->name, trial.restored_count);
+        sql_hint(c, RESTORE_HINT_AS);
+    } else if (may_have_moved) {
+        RESTORE_WARN(r,
+                     "\"%s\" was updated after the %s. If that has changed keys, times or tags, up "
+                     "to %" PRIu64
+                     " restored rows are old versions of live rows: use AS to compare them",
+                     item->name, restore_source_noun(r), trial.restored_count);
     }
 }
 
@@ -245,7 +314,7 @@ static void check_table(struct restorer *r, struct restore_item *item, const str
             item->expired_end = end;
         }
         if (before != NULL) {
-            check_rows(r, item, &map);
+            check_rows(r, item, &map, before);
         }
     }
     if (!sql_failed(r->x->context)) {
