@@ -4,60 +4,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "base/mem.h"
+#include "io/dir_tree.h"
 #include "node/archive/restore.h"
 #include "tsdb/tsdb_rescue.h"
 #include "tsdb/view.h"
 
 /* The name is fixed, so that a trial removes what a killed one has left. */
 #define TRIAL_NAME "tidemark-rehearsal"
-
-/* Removes the files of a folder, up to its first subfolder. 'inner' gets that subfolder, or "". */
-static enum err_code remove_files(struct io *io, const char *dir, char inner[IO_PATH_MAX],
-                                  struct err *e)
-{
-    struct io_name *names = NULL;
-    size_t count = 0;
-    enum err_code code = io_list(io, dir, &names, &count, e);
-    inner[0] = '\0';
-    for (size_t i = 0; code == ERR_OK && i < count && inner[0] == '\0'; i++) {
-        code = io_join(inner, dir, names[i].name, e);
-        if (code != ERR_OK) {
-            break;
-        }
-        /* Unlinking comes first, so that a symbolic link is removed and not followed. */
-        code = io_unlink(io, inner, e);
-        if (code == ERR_OK) {
-            inner[0] = '\0';
-        } else if (names[i].is_dir && code != ERR_PERMISSION) {
-            code = ERR_OK;
-        }
-    }
-    mem_free(names);
-    return code;
-}
-
-static enum err_code remove_tree(struct io *io, const char *root, struct err *e)
-{
-    char dir[IO_PATH_MAX];
-    char inner[IO_PATH_MAX];
-    enum err_code code = io_unlink(io, root, e);
-    if (code == ERR_OK || code == ERR_NOT_FOUND || code == ERR_PERMISSION) {
-        return code == ERR_PERMISSION ? code : ERR_OK;
-    }
-    (void)snprintf(dir, sizeof dir, "%s", root);
-    for (;;) {
-        code = remove_files(io, dir, inner, e);
-        bool is_empty = inner[0] == '\0';
-        if (code == ERR_OK && is_empty) {
-            code = io_rmdir(io, dir, e);
-        }
-        if (code != ERR_OK || (is_empty && strcmp(dir, root) == 0)) {
-            return code;
-        }
-        (void)snprintf(dir, sizeof dir, "%s", is_empty ? root : inner);
-    }
-}
 
 static enum err_code hash_result(struct io *io, const char *dir, struct hash128 *hash,
                                  struct err *e)
@@ -97,7 +50,7 @@ static enum err_code prepare(struct io *io, const char *scratch, char dir[IO_PAT
                        scratch);
     }
     code = code == ERR_OK ? io_join(dir, scratch, TRIAL_NAME, e) : code;
-    return code == ERR_OK ? remove_tree(io, dir, e) : code;
+    return code == ERR_OK ? dir_tree_remove(io, dir, e) : code;
 }
 
 enum err_code restore_try(const struct salvage_options *options,
@@ -114,7 +67,7 @@ enum err_code restore_try(const struct salvage_options *options,
     if (code == ERR_OK) {
         code = restore_run(&trial, archive, text, e);
         code = code == ERR_OK ? hash_result(local, dir, &hash, e) : code;
-        enum err_code removed = remove_tree(local, dir, code == ERR_OK ? e : NULL);
+        enum err_code removed = dir_tree_remove(local, dir, code == ERR_OK ? e : NULL);
         code = code == ERR_OK ? removed : code;
     }
     file_close(lock);

@@ -7,11 +7,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "io/dir_tree.h"
 #include "node/disk/salvage.h"
 #include "node/disk/storage_state.h"
 #include "proto/cluster_version.h"
-
-enum { REMOVALS_MAX = 1000 }; /* visits of directories while the staging directory is removed */
 
 /* The entries of a data directory that belong to one history. */
 static const char *const history_names[] = {
@@ -44,40 +43,10 @@ static enum err_code record_step(struct steps *s, enum succession_step step, str
 
 /* --- the staging directory --- */
 
-/* Unlinks the files in 'dir'. 'inner' gets the path of an entry that remains, or "". */
-static enum err_code unlink_files(struct io *io, const char *dir, char inner[IO_PATH_MAX],
-                                  struct err *e)
-{
-    struct io_name *names = NULL;
-    size_t count = 0;
-    inner[0] = '\0';
-    enum err_code code = io_list(io, dir, &names, &count, e);
-    for (size_t i = 0; i < count && code == ERR_OK && inner[0] == '\0'; i++) {
-        code = io_join(inner, dir, names[i].name, e);
-        if (code == ERR_OK && io_unlink(io, inner, NULL) == ERR_OK) {
-            inner[0] = '\0';
-        }
-    }
-    mem_free(names);
-    return code;
-}
-
 static enum err_code remove_staging(const struct steps *s, struct err *e)
 {
-    char dir[IO_PATH_MAX];
-    char inner[IO_PATH_MAX] = "";
-    for (unsigned i = 0; i < REMOVALS_MAX; i++) {
-        bool is_top = inner[0] == '\0';
-        memcpy(dir, is_top ? s->staging : inner, sizeof dir);
-        enum err_code code = unlink_files(s->io, dir, inner, e);
-        if (code == ERR_OK && inner[0] == '\0') {
-            code = io_rmdir(s->io, dir, e);
-        }
-        if (code != ERR_OK) {
-            return code == ERR_NOT_FOUND && is_top ? io_sync_dir(s->io, s->options->dir, e) : code;
-        }
-    }
-    return err_set(e, ERR_FULL, "%s has too many directories: remove it", s->staging);
+    enum err_code code = dir_tree_remove(s->io, s->staging, e);
+    return code == ERR_OK ? io_sync_dir(s->io, s->options->dir, e) : code;
 }
 
 static enum err_code stage_empty_node(struct steps *s, struct err *e)
