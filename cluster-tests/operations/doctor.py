@@ -166,8 +166,9 @@ class Faults(Case):
         for i in range(3):
             n.stop(i, signal.SIGKILL)
         self.assertEqual(report(n)["code"], 3)
+        shutil.rmtree(n.data(0))
         n.start(0)
-        n.wait("the message", lambda: "1 of 3 voters" in str(report(n).get("messages")))
+        n.wait("the message", lambda: "waiting" in str(report(n).get("messages")))
         self.assertIsNone(self.expect("NotExamined")["protections"])
 
     def test_a_hung_node(self):

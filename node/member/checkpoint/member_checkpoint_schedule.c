@@ -7,6 +7,7 @@
 #include "node/member/member_internal.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
+#include "tsdb/access/access.h"
 #include "tsdb/vacuum/vacuum.h"
 
 enum {
@@ -67,8 +68,6 @@ void member_checkpoint_propose_skipping(struct member *m, const struct lost_part
     propose(m, &body);
 }
 
-/* Requests a checkpoint at 'index' or later, because the disk has lost data that only memory still
- * has. */
 void member_checkpoint_need(struct member *m, uint64_t index)
 {
     m->schedule.index_needed = index > m->schedule.index_needed ? index : m->schedule.index_needed;
@@ -83,7 +82,7 @@ static bool is_due(struct member *m)
     }
     if (m->schedule.index_needed > member_control(m)->checkpoint_index &&
         m->schedule.index_needed <= m->applied_index + 1) {
-        return true; /* some entries exist only in memory, and a restart would lose them */
+        return true; /* a restart would lack something that only memory has */
     }
     if (tier_mover_wants_checkpoint(m) || member_series_wants_checkpoint(m)) {
         return true;
@@ -114,8 +113,25 @@ static bool is_due(struct member *m)
            m->applied_index > member_control(m)->checkpoint_index + 1;
 }
 
+/* A node that restarts without a leader knows only the users in its checkpoint. Without any, no
+ * admin could log in to recover the cluster. */
+static void watch_first_user(struct member *m)
+{
+    struct access *a = tsdb_access(m->db);
+    bool has_users = access_has_users(a);
+    access_unref(a);
+    if (has_users && m->schedule.lacked_users && m->configuration.count > 1) {
+        member_checkpoint_need(m, m->applied_index);
+    }
+    m->schedule.lacked_users = !has_users;
+}
+
 void member_schedule_tick(struct member *m)
 {
+    /* While a batch is applied, the users can be ahead of the applied index. */
+    if (m->db != NULL && m->apply.batch == NULL) {
+        watch_first_user(m);
+    }
     if (m->db == NULL || member_checkpoint_is_running(m) || m->level != NULL) {
         return;
     }

@@ -23,6 +23,7 @@ struct member_schedule {
     uint64_t index_needed;  /* see member_checkpoint_need() */
     uint64_t index_changed; /* the last applied entry whose changes call for a checkpoint */
     uint64_t log_size;      /* bytes of entries applied since the last checkpoint */
+    bool lacked_users;      /* at the last tick */
     struct request_list requests;
 };
 
@@ -33,8 +34,8 @@ void member_checkpoint_propose_plain(struct member *m);
 void member_checkpoint_propose_skipping(struct member *m, const struct lost_parts *skipped);
 /* Appends the body of a CHECKPOINT command that is proposed now. */
 void member_checkpoint_body(const struct member *m, struct buf *out);
-/* The disk lost entries that only memory still has. A checkpoint is due until
- * one covers 'index'. */
+/* A checkpoint is due until one covers 'index', for example because the disk has lost entries that
+ * only memory still has. */
 void member_checkpoint_need(struct member *m, uint64_t index);
 /* Fails the clients' checkpoint requests, because the node no longer leads. */
 void member_checkpoints_lost(struct member *m);
