@@ -11,6 +11,7 @@
 #include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/locks/member_locks.h"
 #include "node/member/member_current.h"
+#include "node/member/membership/member_fence.h"
 #include "node/member/tier/member_tier.h"
 #include "node/sql/sql_node_figures.h"
 #include "node/sql/sql_peer_survey.h"
@@ -78,6 +79,10 @@ static void note_state(struct sql_gateway *g)
 static void answer_with_cause(struct sql_channel *c, enum err_code code, enum err_cause cause,
                               const char *text)
 {
+    if (code == ERR_UNAVAILABLE && c->gateway->member != NULL &&
+        member_fence_is_readable(c->gateway->member)) {
+        c->request->gate_closed = true; /* no leader will come, so the session must not wait */
+    }
     c->request->reply.code = code;
     c->request->reply.cause = cause;
     c->request->reply.text[0] = '\0';

@@ -472,6 +472,8 @@ void member_propose_checked(struct member *m, const struct command *command,
     } else if (member_is_ending(m) || (member_is_draining(m) && !(member_forward_is_of_peer(r) &&
                                                                   member_handover_relays(m)))) {
         member_reply_error(r, ERR_UNAVAILABLE, "the node is stopping");
+    } else if (member_is_fenced(m) && command->kind == COMMAND_RECORD_BACKUP) {
+        member_reply_error(r, ERR_STATE, "a fenced node records no backups");
     } else if (member_is_fenced(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", m->fence.text);
     } else if (member_is_mistaken_for_peer(m)) {
