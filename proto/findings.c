@@ -83,10 +83,32 @@ void findings_add(struct findings *list, const struct finding *f, const char *no
     }
 }
 
+static bool is_fenced(const Tidemark__V1__NodeStatusResponse *n)
+{
+    return n->role == TIDEMARK__V1__ROLE__ROLE_FENCED;
+}
+
+/* A fenced node lists the survivors under their old ids, which never respond. */
+static bool has_survived(const char *name, Tidemark__V1__NodeStatusResponse *const *nodes,
+                         size_t count)
+{
+    bool has_fence = false;
+    bool responds = false;
+    for (size_t i = 0; i < count; i++) {
+        const Tidemark__V1__NodeStatusResponse *n = nodes[i];
+        has_fence = has_fence || is_fenced(n);
+        responds = responds || (n->examined && n->self != NULL && strcmp(n->self->name, name) == 0);
+    }
+    return has_fence && responds;
+}
+
 static void add_reported(struct findings *list, const Tidemark__V1__NodeStatusResponse *n)
 {
     for (size_t i = 0; i < n->n_findings; i++) {
         const Tidemark__V1__Finding *f = n->findings[i];
+        if (is_fenced(n) && f->rank >= FINDING_UNAVAILABLE) {
+            continue; /* a replaced cluster needs no leader, peers or protections */
+        }
         for (size_t k = 0; k < f->n_nodes; k++) {
             findings_add(list, &(struct finding){f->name, f->summary, f->cure, f->rank, f->variant},
                          f->nodes[k]);
@@ -139,7 +161,7 @@ void findings_merge(struct findings *list, Tidemark__V1__NodeStatusResponse *con
         if (n->self == NULL) {
             continue;
         }
-        if (!n->examined) {
+        if (!n->examined && !has_survived(n->self->name, nodes, count)) {
             add_silence(list, n);
         }
         if (n->security_warning[0] != '\0') {
@@ -148,6 +170,9 @@ void findings_merge(struct findings *list, Tidemark__V1__NodeStatusResponse *con
                                            "See docs/security.md.", FINDING_OTHER + 1,
                                            hash64(bytes_str(n->security_warning))},
                          n->self->name);
+        }
+        if (is_fenced(n) && n->examined) {
+            continue; /* it accepts no writes, and has its own finding */
         }
         if (n->cluster_id != 0 && first == NULL) {
             first = n;

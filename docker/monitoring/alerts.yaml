@@ -21,7 +21,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot be reached"
-          description: The node is down, or it is reading its logs at startup. Check its log.
+          description: >-
+            The node is down, or it is reading its logs at startup. Check its log. If most voters
+            are lost, see "tidemark help recover".
 
       - alert: TidemarkNoLeader
         # doctor: 220
@@ -32,7 +34,7 @@ groups:
           summary: "{{ $labels.instance }} knows no leader"
           description: >-
             The node accepts no writes. Check that a majority of the voters run and can reach each
-            other.
+            other. If the majority is lost, see "tidemark help recover".
 
       - alert: TidemarkUnhealthy
         # doctor: 290

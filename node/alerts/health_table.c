@@ -5,11 +5,12 @@
 
 const struct health_check health_checks[] = {
     {"TidemarkDown", "critical", "{{ $labels.instance }} cannot be reached",
-     "The node is down, or it is reading its logs at startup. Check its log.", .for_ms = 120000,
-     .terms = {{"peer_down", "", 0, ' ', "", '=', 1.0}}, .rank = 230},
+     "The node is down, or it is reading its logs at startup. Check its log. If most voters are "
+     "lost, see \"tidemark help recover\".",
+     .for_ms = 120000, .terms = {{"peer_down", "", 0, ' ', "", '=', 1.0}}, .rank = 230},
     {"TidemarkNoLeader", "critical", "{{ $labels.instance }} knows no leader",
      "The node accepts no writes. Check that a majority of the voters run and can reach each "
-     "other.",
+     "other. If the majority is lost, see \"tidemark help recover\".",
      .for_ms = 60000, .terms = {{"tidemark_has_leader", "", 0, ' ', "", '=', 0.0}}, .rank = 220,
      .condition = {"tidemark_read_replica", "", 0, ' ', "", '=', 1.0}, .unless = true},
     {"TidemarkUnhealthy", "warning", "{{ $labels.instance }} is unhealthy",
