@@ -166,9 +166,26 @@ static enum err_code take_step(struct recovery_run *r, struct err *e)
 
 /* --- the loop --- */
 
+static bool comes_from_undo(const struct recovery_survey *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->reports[i] != NULL && s->reports[i]->undid) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void plan_again(struct recovery_run *r)
 {
     struct recovery_plan next = recovery_plan_next(&r->survivors.survey, &r->wish);
+    /* --undo must not resume, or report as its success, the recovery that it is meant to undo. */
+    if (next.has_begun && r->wish.undoes && !comes_from_undo(&r->survivors.survey)) {
+        next = (struct recovery_plan){
+            .kind = RECOVERY_STEP_REFUSE,
+            .text = "nothing was undone, because --endpoints names the new cluster; start the old "
+                    "nodes, and name them there once they are fenced"};
+    }
     if (next.kind != r->plan.kind || r->survivors.is_opening) {
         r->since_ms = cluster_now_ms(r->cli->cluster);
     }
@@ -236,7 +253,7 @@ static enum cli_exit end_recovery(struct recovery_run *r)
                                 : "the backup has failed; run 'tidemark backup'");
     } else {
         cli_note(r->cli,
-                 "take a backup now: the new cluster's archive continues no earlier backup");
+                 "take a backup if the new cluster has none: its archive continues no earlier one");
     }
     (void)doctor_run(r->cli); /* its findings are no failure of the recovery */
     return exit;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Prints the plan of a recovery: what it does, what may be lost, and what a survivor lacks. */
 #include <inttypes.h>
+#include <string.h>
 #include <time.h>
 
 #include "cli/recover/survivors.h"
@@ -89,6 +90,23 @@ static size_t print_warnings(FILE *out, const struct survivors *s, size_t seed, 
     return count;
 }
 
+/* Such a name is no error, because the node may have joined after the seed's last entry. */
+static void print_strangers(FILE *out, const Tidemark__V1__RecoverResponse *seed, const char *lost)
+{
+    for (const char *at = lost; *at != '\0'; at += strspn(at, ",")) {
+        struct bytes name = {(const uint8_t *)at, strcspn(at, ",")};
+        bool is_known = name.size == 0;
+        for (size_t i = 0; i < seed->n_peers; i++) {
+            is_known = is_known || bytes_equal(name, bytes_str(seed->peers[i]->name));
+        }
+        if (!is_known) {
+            (void)fprintf(out, "Note: %s knows no member %.*s. Check --lost and --endpoints.\n",
+                          seed->name, (int)name.size, at);
+        }
+        at += name.size;
+    }
+}
+
 size_t survivors_print_plan(struct cli *cli, const struct survivors *s, size_t seed,
                             const struct recovery_wish *wish)
 {
@@ -107,6 +125,7 @@ size_t survivors_print_plan(struct cli *cli, const struct survivors *s, size_t s
             wish->lost);
     }
     print_losses(cli->err, r, wish);
+    print_strangers(cli->err, r, wish->lost);
     size_t count = 0;
     for (size_t i = 0; i < s->survey.count; i++) {
         count += print_warnings(cli->err, s, seed, i);

@@ -131,7 +131,7 @@ class Case(unittest.TestCase):
     def fetch_last_rows(self, fenced, node):
         newest = max(fenced, key=lambda i: self.own(i)["applied_index"])
         place = self.folder / f"fenced-{len(fenced)}"
-        self.at([newest], "backup", place)
+        self.assertNotIn("timed out", self.at([newest], "backup", place).stderr)
         self.c.psql(f"RESTORE DATABASE defaultdb FROM BACKUP '{place}'", node)
 
     def promote(self, node, via, *more):
@@ -149,9 +149,11 @@ class Case(unittest.TestCase):
 class Small(Case):
     def test_one_of_three_recovers_and_fetches_the_last_row_of_the_others(self):
         c = self.start()
+        c.psql("ALTER SYSTEM SET ts.wal.checkpoint_interval = '1h'")
         self.insert("shared")
-        self.checkpoint()
-        plan = self.at([0], "recover", "--lost=n2,n3", "--dry-run").stderr
+        c.wait("the checkpoint with the first user", lambda: self.own(0).get("checkpoint_index"))
+        plan = self.at([0], "recover", "--lost=n2,n3,n9", "--dry-run").stderr
+        self.assertEqual(re.findall(r"knows no member (\w+)", plan), ["n9"])
         self.assertIn("from the data of n1", plan)
         refused = self.at([0], "recover", "--lost=n2,n3", "--yes", "--timeout=2s", code=1)
         self.assertRegex(refused.stderr, "has a leader|is running")
@@ -174,6 +176,14 @@ class Small(Case):
         self.assertIn("is fenced", refused.stderr)
         self.at([1], "status", "--check", code=4)
         self.assertIn("is fenced", self.at([1], "doctor", code=4).stdout)
+        for order in ([0, 1, 2], [2, 1, 0]):
+            self.assertNotRegex(self.at(order, "doctor", code=4).stdout, "unavailable:|TwoClusters")
+        with self.assertRaisesRegex(Failure, "57P03: this node is fenced"):
+            self.insert("refused", 1)
+        listed = self.at([1], "sql", "-e", "SET stale_reads = on; SHOW DATABASES")
+        self.assertIn("defaultdb", listed.stdout)
+        refused = self.at([0], "recover", "--lost=n2,n3", "--undo", "--yes", code=1)
+        self.assertIn("nothing was undone", refused.stderr)
 
         self.fetch_last_rows([1, 2], 0)
         self.assertIn("not fenced", self.at([0], "node", "rejoin", "--yes", code=1).stderr)
@@ -225,6 +235,7 @@ class Troubles(Case):
         self.await_fence(SITE_A)
         self.assertIn("--undo", self.at(SITE_A, "recover", "--lost=n4", "--yes", code=1).stderr)
         self.recover(SITE_A, [3], "--undo")
+        self.assertNotIn("Plan:", self.recover(SITE_A, [3], "--undo").stderr)
         self.await_fence([3])
         self.insert("new")
         self.fetch_last_rows([3], 0)

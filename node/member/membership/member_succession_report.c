@@ -96,6 +96,7 @@ void member_succession_report(struct member *m, struct buf *out)
     r.n_survivors = f->notice.survivors.count;
     r.unfinished = f->is_unfinished && !member_is_fenced(m);
     r.archive_was_on = f->archive_was_on;
+    r.undid = f->sequence_leaps > 1;
     r.failure = f->failure;
     message_encode(&r.base, out);
     put_lists(m, out);
