@@ -214,3 +214,30 @@ TEST(findings, the_list_is_the_same_from_every_node)
     }
     trio_deinit(&t);
 }
+
+TEST(findings, a_fenced_node_reports_only_risks_to_its_data)
+{
+    struct trio t;
+    trio_init(&t);
+    t.nodes[0].role = TIDEMARK__V1__ROLE__ROLE_FENCED;
+    t.nodes[0].cluster_id++;
+    findings_add(&t.reported[0], &(struct finding){"Fenced", "", "", 100, 0}, "n1");
+    findings_add(&t.reported[0], &(struct finding){"Down", "", "", 230, 0}, "n2");
+    for (size_t first = 0; first < TRIO_COUNT; first++) {
+        REQUIRE(trio_merge(&t, first) == 1);
+        EXPECT_STR(t.merged.items[0]->name, "Fenced");
+    }
+    trio_deinit(&t);
+}
+
+TEST(findings, the_old_id_of_a_survivor_is_not_down)
+{
+    struct trio t;
+    trio_init(&t);
+    trio_silence(&t, 1);
+    t.nodes[0].role = TIDEMARK__V1__ROLE__ROLE_FENCED;
+    EXPECT(trio_merge(&t, 0) == 1);
+    t.nodes[2].self->name = t.nodes[1].self->name;
+    EXPECT(trio_merge(&t, 0) == 0);
+    trio_deinit(&t);
+}
