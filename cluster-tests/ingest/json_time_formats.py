@@ -14,7 +14,7 @@ from harness import SqlCluster, take_programs
 PROGRAMS = take_programs()
 CASES = [("25.04.2026 06:00:00", None), ("2026/04/25 06:00", None), ("25 Apr 2026 6:00 AM", None),
          ("25|04|2026 06", "%d|%m|%Y %H"), ("25.04.26 06:00", "dmy"), (46137.25, "serial"),
-         (2026042506, "%Y%m%d%H")]
+         (2026042506, "%Y%m%d%H"), (" 2026-04-25 06:00\t", None), (" 1777096800 ", None)]
 
 
 class Formats(unittest.TestCase):

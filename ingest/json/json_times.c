@@ -2,6 +2,7 @@
 /* Reads the times of JSON records, and rounds them for their table. */
 #include "base/text/ascii.h"
 #include "base/text/calendar.h"
+#include "base/text/json_reader.h"
 #include "base/text/utc_text.h"
 #include "csv/csv_name.h"
 #include "ingest/json/json_parts.h"
@@ -158,6 +159,7 @@ enum err_code json_times_read_day(struct json_values *v, const struct json_membe
     if (code != ERR_OK) {
         return code;
     }
+    text = json_reader_trim(text);
     int64_t time_ms = 0;
     char printed[UTC_TEXT_SIZE];
     if (format->kind == TIME_SERIAL && time_text_parse(format, text, 3, &time_ms, NULL) == ERR_OK) {
@@ -187,6 +189,7 @@ enum err_code json_times_read(struct json_values *v, const struct json_member *m
     if (code != ERR_OK) {
         return code;
     }
+    text = json_reader_trim(text);
     if (json_times_have_format(v)) {
         code = read_date(v, v->date_format.kind, text, time_ns);
         code = code == ERR_INVALID ? read_date(v, TIME_RFC3339, text, time_ns) : code;
