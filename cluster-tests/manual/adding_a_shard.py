@@ -36,6 +36,15 @@ class AddingAShard(unittest.TestCase):
             self.assertEqual(count, 1)
             self.psql(script if i < 2 else script.partition("CREATE FOREIGN")[0])
 
+    def test_a_write_between_the_scripts_stops_the_move(self):
+        insert = "INSERT INTO meters SELECT now(), i, '' FROM generate_series(1, 40) i;"
+        self.psql(insert + COPY + insert + SWITCH, error="the old shard has changed")
+        self.shards[2].psql("TRUNCATE meters")
+        self.psql("DROP FOREIGN TABLE meters2; DROP TABLE moved, rows_before_move")
+        self.psql(COPY + SWITCH)
+        counts = "".join(f"SELECT count(*) FROM meters WHERE device = '{i}';" for i in range(1, 41))
+        self.assertEqual(self.psql(counts), "2\n" * 40)
+
     def test_no_row_is_hidden_after_a_failure_or_at_the_end(self):
         staying, moving = (self.psql(
             "SELECT i FROM generate_series(1, 99) i WHERE satisfies_hash_partition("
@@ -55,7 +64,8 @@ class AddingAShard(unittest.TestCase):
         self.shards[2].psql("TRUNCATE meters; ALTER TABLE meters DROP CONSTRAINT c")
         self.psql("INSERT INTO meters2 SELECT ts, device, kwh FROM moved", error="at most 80 MiB")
 
-        self.psql(f"DROP FOREIGN TABLE meters2; DROP TABLE moved;\n{COPY}{SWITCH}")
+        self.psql("DROP FOREIGN TABLE meters2; DROP TABLE moved, rows_before_move")
+        self.psql(COPY + SWITCH)
         self.assertEqual(self.psql(counts), wanted)
         self.assertEqual(self.shards[2].psql("SELECT count(*) FROM meters"), "45000")
 
