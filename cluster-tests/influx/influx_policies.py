@@ -9,6 +9,7 @@ import json
 import pathlib
 import signal
 import subprocess
+import time
 import unittest
 import urllib.parse
 
@@ -95,6 +96,41 @@ class Policies(unittest.TestCase):
                           self.post("/query", db="one", q=f"SELECT sum(w) AS w INTO {rest}")[1])
         self.rows("one", "SELECT sum(w) INTO sums.total FROM autogen.e")
         self.assertEqual(self.rows("one", "SELECT w FROM e"), [[0, 2], [1, 4]])
+
+    def replace_default(self, name, lines="e,h=a w=2 0"):
+        self.write(lines, db=name)
+        self.rows(name, f"CREATE RETENTION POLICY p ON {name} DURATION INF REPLICATION 1 DEFAULT")
+
+    def test_the_rows_of_a_former_default_are_protected_until_a_reset(self):
+        harmful = ("SELECT w INTO p.e FROM tmp GROUP BY *",
+                   "SELECT bottom(w, h, 1) AS w INTO e FROM tmp",
+                   "DELETE FROM p.e", "DROP SERIES FROM p./e/", "DELETE FROM autogen.tmp",
+                   "ALTER RETENTION POLICY p ON {} DURATION 1h")
+        for name, count in ("few", 0), ("unlisted", 10):
+            self.replace_default(name, "e,h=a w=2 0\ne,g=b w=3 1" +
+                                 "".join(f"\nd{i:059} w=1" for i in range(count)))
+            self.rows(name, "SELECT w * 2 AS w INTO tmp FROM autogen.e GROUP BY h")
+            for text in harmful:
+                self.assertIn("RESET shared_tables",
+                              self.post("/query", db=name, q=text.format(name))[1], text)
+            self.assertEqual(self.rows(name, "SELECT w FROM autogen.e"), [[0, 2], [1, 3]])
+            self.cluster.psql(f"ALTER DATABASE {name} RESET shared_tables")
+            for text in harmful:
+                self.rows(name, text.format(name))
+
+    def test_what_spares_the_rows_of_a_former_default_is_allowed(self):
+        self.replace_default("spared")
+        self.write(f"k,h=b w=5 0\nk,h=a w=6 1\ne,h=a w=7 {time.time_ns() + 10**9}", db="spared")
+        for text in ("SELECT w INTO e FROM k", "SELECT w INTO e FROM k",
+                     "SELECT w + 1 AS x INTO e FROM e", "SELECT w + 1 AS w INTO k FROM k",
+                     "SELECT w + 1 AS w INTO e FROM e WHERE time > 1"):
+            self.rows("spared", f"{text} GROUP BY *")
+        self.assertEqual(self.rows("spared", "SELECT sum(w) FROM e"), [[0, 21]])
+        self.rows("spared", "DELETE FROM p.k; DELETE FROM p.e WHERE time > now(); DELETE FROM e")
+        self.rows("", "CREATE DATABASE unused;"
+                      "CREATE RETENTION POLICY p ON unused DURATION INF DEFAULT")
+        self.write("e w=1", db="unused")
+        self.rows("", "ALTER RETENTION POLICY p ON unused DURATION 1h")
 
     def test_into_within_one_policy_updates_in_place_as_in_influxdb(self):
         self.write("e w=2 0\ne w=4 1", db="same")

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "influxql/influx_sharing.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/tidemark/v1/admin.fields.h"
@@ -14,6 +15,8 @@
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table_role.h"
+
+enum { MILLISECOND_NS = 1000000 };
 
 bool influx_plan_changes(const struct influx_query *q)
 {
@@ -239,6 +242,11 @@ static enum err_code replace_default(const struct catalog *c, const struct datab
         (policy_is_separating(d) && set_default_aside(c, d, q, plan, e) != ERR_OK)) {
         return e->code;
     }
+    if (has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+        struct buf body = {0};
+        influx_sharing_put(c, d, plan->now_ns, &body);
+        add_command(plan, COMMAND_DATABASE_SETTING, &body);
+    }
     bool extends = d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms);
     const struct table *t = NULL;
     for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
@@ -317,6 +325,31 @@ static struct skipped_tables alter_followers(const struct catalog *c, const stru
     return skipped;
 }
 
+/* Fails if alter_followers() would let the rows of a former default policy expire early. */
+static enum err_code check_former_rows(const struct catalog *c, const struct database *d,
+                                       uint64_t retention_ms, const struct influx_plan *plan,
+                                       struct err *e)
+{
+    struct influx_sharing sharing = influx_sharing_of(d);
+    bool has_expired =
+        sharing.retention_ms > 0 &&
+        (plan->now_ns - sharing.until_ns) / MILLISECOND_NS > (int64_t)sharing.retention_ms;
+    if (has_expired || !is_shorter(retention_ms, sharing.retention_ms)) {
+        return ERR_OK;
+    }
+    const struct table *t = NULL;
+    for (size_t at = 0; (t = next_follower(c, d, &at)) != NULL;) {
+        if (t->retention_ms == d->retention_ms && !t->declared.history.is_own &&
+            influx_sharing_covers(sharing, t)) {
+            return err_set(e, ERR_UNSUPPORTED,
+                           "the policy cannot be shortened, because the rows of a former default "
+                           "policy in %.60s would expire too; " INFLUX_SHARING_ADVICE,
+                           t->name);
+        }
+    }
+    return ERR_OK;
+}
+
 static enum err_code alter_policy(const struct catalog *c, const struct database *parent,
                                   const struct influx_query *q, struct influx_plan *plan,
                                   struct err *e)
@@ -344,6 +377,9 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
         return code;
     }
     bool shortens = is_shorter(q->duration_ms, d->retention_ms);
+    if (shortens && check_former_rows(c, d, q->duration_ms, plan, e) != ERR_OK) {
+        return e->code;
+    }
     struct skipped_tables skipped = alter_followers(c, d, q->duration_ms, plan);
     if (skipped.has_shorter && !shortens) {
         plan->warning = SHORTER_TABLES;

@@ -24,6 +24,7 @@ struct influx_plan {
     /* Users and their rights, or NULL if there are no users; the caller sets this and 'actor'. */
     const struct access *access;
     struct actor actor;
+    int64_t now_ns;      /* since 1970; the caller sets it */
     struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
     const char *warning; /* static text for the client, or NULL */
 };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Translates DELETE, DROP SERIES and DROP MEASUREMENT into SQL statements. */
+#include "influxql/influx_sharing.h"
 #include "influxql/influxql.h"
 #include "influxql/influxql_filter.h"
 #include "sql/access/sql_rights.h"
@@ -32,11 +33,39 @@ static void print_delete(struct influxql_run *run, const struct influxql_measure
     }
 }
 
+/* Fails if a source names one policy, but may match the rows of another. */
+static void refuse_other_policies(struct influxql_run *run, const struct influxql_source *source)
+{
+    struct sql_list found = {0};
+    if (source->policy == NULL || source->policy[0] == '\0') {
+        return;
+    }
+    influxql_find_measurements(run, source, ACCESS_ALL, &found);
+    for (uint32_t i = 0; i < found.count; i++) {
+        const struct influxql_measurement *m = found.items[i];
+        const struct database *d =
+            catalog_find_database(run->context->catalog, bytes_str(m->table->database));
+        struct influx_sharing sharing = influx_sharing_of(d);
+        bool is_former = sharing.tables.size > 0 && strcmp(source->policy, database_policy(d)) != 0;
+        if (is_former || (influx_sharing_covers(sharing, m->table) &&
+                          influxql_tag_filter(run, m).range.first <= sharing.until_ns)) {
+            sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+                     "cannot delete only from %.40s, because the present and a former default "
+                     "policy share the table %.60s; name no policy to delete from all, "
+                     "or, " INFLUX_SHARING_ADVICE,
+                     source->policy, m->name);
+        }
+    }
+}
+
 /* A view or an ordinary table is affected only if the statement names it explicitly. */
 void influxql_plan_deletes(struct influxql_run *run, struct sql_arena *a, struct sql_list *out)
 {
     bool drops = run->statement->kind == INFLUXQL_DROP_MEASUREMENT;
     struct sql_list all = influxql_statement_measurements(run, drops ? ACCESS_DEFINE : ACCESS_ALL);
+    for (uint32_t i = 0; i < run->statement->sources.count; i++) {
+        refuse_other_policies(run, run->statement->sources.items[i]);
+    }
     for (uint32_t i = 0; i < all.count; i++) {
         const struct influxql_measurement *m = all.items[i];
         struct buf text = {0};

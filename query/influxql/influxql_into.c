@@ -230,12 +230,15 @@ void influxql_into_run(struct influxql_run *run, struct influxql_written *sum)
     if (database == NULL) {
         return;
     }
+    struct influxql_select s = {
+        .run = run, .plan = plan, .range = plan->filter.range, .tags = plan->tags};
+    const bool *is_tag = find_tags(run->arena, plan);
     for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
-        const struct influxql_select s = {.run = run,
-                                          .plan = plan,
-                                          .source = sql_name_at(plan->sources, i),
-                                          .range = plan->filter.range,
-                                          .tags = plan->tags};
+        s.source = sql_name_at(plan->sources, i);
+        influxql_refuse_overwrite(&s, database, is_tag);
+    }
+    for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
+        s.source = sql_name_at(plan->sources, i);
         influxql_into_store(&s, database, sum);
     }
     if (sum->refused_count > 0) {

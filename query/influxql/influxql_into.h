@@ -17,4 +17,11 @@ void influxql_into_store(const struct influxql_select *s, const char *database,
 /* Runs the whole statement. It fails at its end if a row was refused. */
 void influxql_into_run(struct influxql_run *run, struct influxql_written *sum);
 
+/* --- influxql_overwrite.c --- */
+
+/* Fails if the result would change a value of a former default policy (influx_sharing.h). 'is_tag'
+ * says which of its columns become tags. */
+void influxql_refuse_overwrite(const struct influxql_select *s, const char *database,
+                               const bool *is_tag);
+
 #endif

@@ -72,7 +72,8 @@ static enum err_code make_plan(const struct sql_backend *b, const struct influx_
     }
     out->catalog = b->catalog(b->self);
     out->access = access_of(b);
-    out->plan = (struct influx_plan){.access = out->access, .actor = b->actor};
+    out->plan = (struct influx_plan){
+        .access = out->access, .actor = b->actor, .now_ns = b->now_ns(b->self)};
     return influx_plan_make(out->catalog, q, &out->plan, e);
 }
 

@@ -15,7 +15,7 @@
 const char *policy_setting_named(struct bytes name)
 {
     static const char *const names[] = {POLICY_SEPARATE_SETTING, POLICY_LINK_SETTING,
-                                        POLICY_FORMER_SETTING};
+                                        POLICY_FORMER_SETTING, POLICY_SHARED_SETTING};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (ascii_is_word(name, names[i])) {
             return names[i];

@@ -2,12 +2,13 @@
 /* InfluxDB's retention policies, as links between databases. Needs cluster version 5.
  *
  * A database holds the rows of its default policy. The rows of another policy are in a linked
- * database, whose parent is the first one. Three settings (database.h) hold this state, so whatever
+ * database, whose parent is the first one. Four settings (database.h) hold this state, so whatever
  * copies the settings of a database copies its links:
  *
  *   separate_policies = on      CREATE RETENTION POLICY links a database to this one
  *   policy_of = plant/daily     this database holds the policy "daily" of "plant"
  *   former_policies = a/b       earlier names of this database's default policy
+ *   shared_tables = ...         the tables that have rows of a former default policy
  *
  * A policy has at most one linked database, and a linked database is no parent. The parent may be
  * missing, so that dumps can be restored in any order. Results are borrowed from the arguments. */
@@ -19,6 +20,7 @@
 #define POLICY_SEPARATE_SETTING "separate_policies"
 #define POLICY_LINK_SETTING "policy_of"
 #define POLICY_FORMER_SETTING "former_policies"
+#define POLICY_SHARED_SETTING "shared_tables"
 
 /* Completes a warning or refusal about policies that share tables. */
 #define POLICY_ADVICE                                                                              \
@@ -30,7 +32,7 @@ struct policy_link {
     struct bytes policy;
 };
 
-/* Returns the canonical spelling if 'name' is one of the three POLICY_*_SETTING names, and NULL
+/* Returns the canonical spelling if 'name' is one of the POLICY_*_SETTING names, and NULL
  * otherwise. */
 const char *policy_setting_named(struct bytes name);
 /* Splits "parent/policy". False: the text has no slash, and 'out' stays as it is. */

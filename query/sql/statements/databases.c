@@ -354,9 +354,11 @@ static bool check_catalog_setting(struct sql_execution *x, const struct sql_assi
     if (a->value == NULL) {
         return true;
     }
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
-        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s needs cluster version 5",
-                 a->name);
+    uint32_t version =
+        strcmp(a->name, POLICY_SHARED_SETTING) == 0 ? CLUSTER_VERSION_6 : CLUSTER_VERSION_5;
+    if (catalog_cluster_version(c->catalog) < version) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s needs cluster version %u",
+                 a->name, version);
         sql_hint(c, "Run 'tidemark upgrade finalize'.");
         return false;
     }
