@@ -10,7 +10,7 @@ import collections
 import re
 from unittest.mock import ANY
 
-from model import DOUBT, LATER_VIEW, NEVER, STALE, floor, grouped, timestamp
+from model import DOUBT, LATER_VIEW, NEVER, ROUNDED, STALE, floor, grouped, timestamp
 
 SUMS, ENDS = ("count", "sum"), ("count", "first", "last")  # ENDS: where history has no sums
 NOT_FOLLOWED = "frozen|history"  # words of the warnings that excuse a bucket
@@ -89,7 +89,7 @@ class TableAudit:
         """The model follows the buckets of some kinds of gap, so it sets their warnings aside."""
         reply = self.run.ask(text, 1)
         self.gaps = [text for text in reply.warnings
-                     if re.search(f"{STALE}|{LATER_VIEW}|{DOUBT}", text)]
+                     if re.search(f"{STALE}|{LATER_VIEW}|{DOUBT}|{ROUNDED}", text)]
         # A query names only one gap, so a doubt can hide one that the model does not follow.
         if not (re.search(DOUBT, " ".join(self.gaps)) and self.run.ask(
                 f"SELECT 1 FROM pg_stat_materialized_views WHERE relname LIKE '{self.name}@%'"
@@ -256,7 +256,8 @@ class TableAudit:
         # A warning gives one of the table's summaries as an example.
         if (noun, state) in run.step.excusable and (is_frozen or state != "unchanged") and run.told(
                 [self.name, *self.table.views], NOT_FOLLOWED):
-            if not self.gaps and (noun == "history" or "CreateView" in run.facts):
+            if all(ROUNDED in gap for gap in self.gaps) and (
+                    noun == "history" or "CreateView" in run.facts):
                 run.report("a gap is not recorded", detail, *self.facts, noun)
             return
         report = run.fail if state == "unexplained" else run.report

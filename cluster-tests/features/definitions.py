@@ -255,8 +255,9 @@ class Convert(OfColumn):
         if table.history:
             if self.factor > 1 and run.told([self.column], "begins again"):
                 table.history.announced |= {lineage}
-            if self.type != "float8" and old_type == "float8":
-                run.told([self.column], "has its sums rounded")
+            if self.type != "float8" and old_type == "float8" and run.told(
+                    [self.column], "has its sums rounded"):
+                table.history.announced |= {"rounding"}
             note_announcements(run, self.table)
 
     def facts(self):

@@ -24,6 +24,7 @@ NEVER, ALWAYS = -10**9, 10**9
 TYPES = ["int4", "int8", "float8", "numeric(15)", "numeric"]
 # The warnings of a query that meets a gap in the coverage.
 STALE, LACKING, LATER_VIEW = "may be out of date", "may be incomplete", "before the view was"
+ROUNDED = "has rounded sums"  # excuses nothing, because the model has only whole numbers
 DOUBT = "cannot tell whether late|written after their buckets"  # late rows that may be repeats
 new_id = itertools.count(1).__next__
 

@@ -5,7 +5,8 @@ import re
 
 from changes import Where
 from clients import Reply, plain
-from model import ALWAYS, DAY, DAYS, DOUBT, HOUR, LACKING, NEVER, ORIGIN, STALE, floor, grouped
+from model import (ALWAYS, DAY, DAYS, DOUBT, HOUR, LACKING, NEVER, ORIGIN, ROUNDED, STALE,
+                   floor, grouped)
 from step import JOBS, Step, step
 
 TIE = "any"  # the first or last value of several rows with one time
@@ -162,6 +163,7 @@ class Query(Step):
             if has_doubt and "RunRule" in run.facts:  # such a run resolves no alert
                 found = {key: value for key, value in found.items() if key in wanted}
                 is_right |= equals(wanted)
+            is_rounded = "rounding" in history.announced and run.told([self.table], ROUNDED)
             is_stale = "changes" in history.announced and run.told([self.table], STALE)
             # The audit cannot follow the old values of a column that history lacks elsewhere.
             if is_stale and (self.needs(table) - {"job"}) & history.announced:
@@ -169,6 +171,7 @@ class Query(Step):
             reply.warnings = [part for text in reply.warnings
                               for part in re.split("; (?=the result|\")", text)
                               if not (is_stale and STALE in part) and RESOLUTION not in part
+                              and not (is_rounded and ROUNDED in part)
                               and not (has_doubt and re.search(DOUBT, part))]
             if any(re.search(SHORT, text) for text in reply.warnings) and run.told(
                     None if self.via == "PromQL" else [self.table], SHORT):

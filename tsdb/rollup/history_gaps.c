@@ -66,7 +66,8 @@ bool history_gap_has_aggregate(const struct rollup_gap *gap, const struct table 
         bool is_in_gap = m->column_id == gap->id && (gap->functions & 1U << m->function) != 0;
         for (size_t k = 0; is_in_gap && k < r->aggregate_count; k++) {
             const struct aggregate a = history_stored_aggregate(r, k);
-            if (rollup_word_of(d, &a) == word) {
+            if (rollup_word_of(d, &a) == word &&
+                (gap->cause != GAP_ROUNDED || a.function != AGGREGATE_COUNT)) {
                 return true;
             }
         }
@@ -89,6 +90,7 @@ static const struct {
     [GAP_RESTORED] = {"lacks", "not restored"},
     [GAP_LATER_VIEW] = {"lacks", "expired before the view was created"},
     [GAP_SEVERAL] = {"may miscount", "several causes"},
+    [GAP_ROUNDED] = {"has rounded sums of", "a cast could not round each expired row"},
 };
 
 void history_gap_print(const struct rollup_gap *gap, const struct table *t, struct buf *out)
@@ -97,7 +99,8 @@ void history_gap_print(const struct rollup_gap *gap, const struct table *t, stru
     if (gap->subject == GAP_OF_ROWS) {
         buf_printf(out, "rows");
     } else {
-        bool is_part = gap->subject == GAP_OF_COLUMN && gap->functions != GAP_ALL_FUNCTIONS;
+        bool is_part = gap->subject == GAP_OF_COLUMN && gap->functions != GAP_ALL_FUNCTIONS &&
+                       gap->cause != GAP_ROUNDED;
         buf_printf(out, "%s\"%.63s\"", is_part ? "some aggregates of " : "",
                    rollup_gap_name(gap, t));
     }
@@ -118,8 +121,9 @@ void history_gap_print(const struct rollup_gap *gap, const struct table *t, stru
 void history_gap_print_warning(const struct history_gaps *g, const struct rollup_gap *gap,
                                struct buf *out)
 {
+    const char *flaw = gap->cause == GAP_ROUNDED ? "inexact" : "out of date";
     buf_printf(out, "the result may be %s, because ",
-               rollup_gap_is_loss(gap) ? "incomplete" : "out of date");
+               rollup_gap_is_loss(gap) ? "incomplete" : flaw);
     if (table_is_history(g->holder)) {
         buf_printf(out, "the history of \"%.63s\" ", g->table->name);
     } else {

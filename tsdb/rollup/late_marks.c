@@ -9,7 +9,7 @@
 #include "tsdb/rollup/rollup_hooks.h"
 #include "tsdb/store/write_batch.h"
 
-/* The hidden level of a rewrite gets buckets that count the copied rows. */
+/* The hidden level of a rewrite gets its marks from ROLLUP_LOAD. */
 bool late_marks_apply_to(const struct version *v, const struct rollup_state *s)
 {
     const struct table *view = catalog_table_of_id(v->catalog, s->id);

@@ -436,6 +436,18 @@ static void load(const struct request *r, struct store_change *c, struct rollups
     }
 }
 
+/* A rewrite names the times [first, last) whose copied rows the loaded buckets do not count. */
+static void load_late_mark(const struct request *r, const struct store_change *c, struct version *v)
+{
+    const struct rollup_state *s = rollups_find(v->rollups, r->view->id);
+    int64_t first = rollup_round_up(&s->scale, r->change.first);
+    int64_t end = rollup_round_down(&s->scale, r->change.last);
+    if (catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_6 && table_is_history(r->view) &&
+        r->view->declared.is_filling && first < end && first < s->frozen) {
+        late_marks_add(&v->rollups, s->id, rollup_mark_of_all(c->db, c->index, first, end - 1));
+    }
+}
+
 /* Does nothing if the buckets may have lost rows since they were compared with them (rule R19). */
 static void unfreeze(const struct request *r, const struct store_change *c, struct rollups **all)
 {
@@ -493,6 +505,7 @@ struct effect rollup_apply_change(const struct effect_context *context, struct b
         remove_frozen(&r, &c, &v.rollups);
     } else if (r.change.action == ROLLUP_LOAD) {
         load(&r, &c, &v.rollups);
+        load_late_mark(&r, &c, &v);
     } else if (r.change.action == ROLLUP_DISCARD) {
         discard_dirty(&r, &c, v.rollups);
     } else if (r.change.action == ROLLUP_UNFREEZE) {

@@ -217,7 +217,7 @@ static struct rollup_gap take_gap(struct cursor *in, bool closes)
     uint8_t subject = cursor_u8(in);
     uint64_t id = cursor_varint(in);
     uint64_t functions = cursor_varint(in);
-    if (cause > GAP_SEVERAL || (cause == GAP_ANY_CAUSE && !closes) || subject > GAP_OF_TAG ||
+    if (cause > GAP_ROUNDED || (cause == GAP_ANY_CAUSE && !closes) || subject > GAP_OF_TAG ||
         (id | functions) > UINT32_MAX) {
         in->bad = true;
         return (struct rollup_gap){0};

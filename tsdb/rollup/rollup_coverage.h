@@ -31,6 +31,7 @@ enum gap_cause {
     GAP_RESTORED,   /* RESTORE could not make them complete */
     GAP_LATER_VIEW, /* the rows had become history before the view was created */
     GAP_SEVERAL,    /* a full list has joined gaps of different causes */
+    GAP_ROUNDED,    /* a cast has rounded their sums, and not each row */
 };
 
 enum gap_subject { GAP_OF_ROWS, GAP_OF_COLUMN, GAP_OF_TAG };
@@ -52,10 +53,10 @@ struct rollup_coverage {
     size_t count;
 };
 
-/* Whether the buckets lack something. Otherwise they are only out of date. */
+/* Whether the buckets lack something. Otherwise they are only out of date or rounded. */
 static inline bool rollup_gap_is_loss(const struct rollup_gap *gap)
 {
-    return gap->cause != GAP_UPDATED && gap->cause != GAP_DELETED;
+    return gap->cause != GAP_UPDATED && gap->cause != GAP_DELETED && gap->cause != GAP_ROUNDED;
 }
 
 /* Returns the name of the gap's column or tag in 't', "" for rows, or NULL if it was dropped. */

@@ -84,3 +84,28 @@ TEST(late_history, an_upsert_reaches_a_late_row_and_leaves_a_gap_for_a_counted_o
     EXPECT_CONTAINS(c->message, "has old values of \"v\"");
     session_fixture_close(&f);
 }
+
+TEST(late_history, rows_stay_late_through_a_rewrite)
+{
+    struct session_fixture f;
+    struct session_client *c = open_for_backfill(&f, REPLACING_TABLE);
+    PREPARE(c, "INSERT INTO r VALUES ('2023-08-01 1:00Z', 1, 'b'), ('2023-08-01 3:00Z', 2, 'b')");
+    PREPARE(c, "ALTER TABLE r ALTER v TYPE numeric");
+    PREPARE(c, "INSERT INTO r VALUES ('2023-08-01 2:00Z', 4, 'b'), ('2023-08-01 3:00Z', 8, 'b')");
+    EXPECT_RUN(c, TOTALS, "a|736|736\nb|3|13");
+    expire_rows(&f);
+    EXPECT_RUN(c, TOTALS, "a|736|736\nb|3|13");
+    session_fixture_close(&f);
+}
+
+TEST(late_history, a_rewrite_makes_no_counted_row_late)
+{
+    struct session_fixture f;
+    struct session_client *c = open_for_backfill(&f, REPLACING_TABLE);
+    PREPARE(c, "DELETE FROM r WHERE ts < '2023-12-10 7:00Z'");
+    PREPARE(c, "INSERT INTO r VALUES ('2023-11-01 1:00Z', 1, 'b'), ('2023-12-10 9:00Z', 2, 'b')");
+    PREPARE(c, "ALTER TABLE r ALTER v TYPE numeric");
+    PREPARE(c, "INSERT INTO r VALUES ('2023-11-01 1:00Z', 4, 'b')");
+    EXPECT_RUN(c, TOTALS, "a|736|736\nb|2|6");
+    session_fixture_close(&f);
+}

@@ -54,6 +54,12 @@ TEST(numeric_history, a_cast_between_numbers_converts_all_aggregates)
     }
     PREPARE(c, "ALTER TABLE r ALTER v TYPE int8");
     EXPECT_CONTAINS(c->message, "has its sums rounded");
+    for (int round = 0; round < 2; round++) {
+        PREPARE(c, "SET on_short_history = 'error'; " OF_B("avg(v)"));
+        EXPECT_CONTAINS(c->message, "inexact, because the history of \"r\" has rounded sums of");
+        EXPECT_RUN(c, OF_B("count(v), min(v)"), "3|-5");
+        EXPECT_RUN(c, "ALTER TABLE r ALTER v TYPE float8", "ALTER TABLE");
+    }
     session_fixture_close(&f);
 }
 

@@ -76,14 +76,16 @@ void sql_report_gaps(struct sql_operator *op, const struct tsdb_query *query,
         history_gaps_of(op->run->view, r != NULL ? r->table : scan->rollup.view, times);
     struct gap_search s = {.op = op, .query = *query, .request = r};
     bool has_warned[SQL_REMARK_INEXACT + 1] = {false};
+    bool has_warned_of_rounding = false;
     for (const struct rollup_gap *gap; (gap = history_gaps_next(&all)) != NULL;) {
         enum sql_remark_kind kind =
             rollup_gap_is_loss(gap) ? SQL_REMARK_INCOMPLETE : SQL_REMARK_INEXACT;
-        if (!has_warned[kind] && (r == NULL || is_affected(&s, all.holder, gap))) {
+        bool *is_told = gap->cause == GAP_ROUNDED ? &has_warned_of_rounding : &has_warned[kind];
+        if (!*is_told && (r == NULL || is_affected(&s, all.holder, gap))) {
             struct buf text = {0};
             history_gap_print_warning(&all, gap, &text);
             sql_remark_add(op->run->context, kind, &text);
-            has_warned[kind] = true;
+            *is_told = true;
         }
     }
 }

@@ -5,6 +5,7 @@
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
+#include "sql/dml/buckets/bucket_writer.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "sql/transaction/relations/relation_steps.h"
@@ -67,7 +68,8 @@ static void warn_of_rounding(const struct view_successors *s, const char *field)
 }
 
 static struct bucket_origin origin_of_column(const struct view_successors *s,
-                                             struct declared_index index, size_t old_place)
+                                             struct declared_index index, size_t old_place,
+                                             bool *has_rounded)
 {
     struct table_field field = table_declared_field(s->added, index);
     struct sql_stored_type from = sql_stored_type_of(s->removed, table_column_index(old_place));
@@ -98,12 +100,12 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
     }
     origin.exponent = scale_of(&to) - scale_of(&from);
     if (value_is_integer(to.stored) && (value_is_real(from.stored) || origin.exponent < 0)) {
-        warn_of_rounding(s, field.name);
+        has_rounded[field.place] = true;
     }
     return origin;
 }
 
-static const struct bucket_origin *find_origins(const struct view_successors *s)
+static const struct bucket_origin *find_origins(const struct view_successors *s, bool *has_rounded)
 {
     struct sql_context *c = s->x->context;
     struct bucket_origin *origins = sql_new(s->x->arena, s->added->column_count, sizeof *origins);
@@ -127,7 +129,8 @@ static const struct bucket_origin *find_origins(const struct view_successors *s)
                 s, field.name,
                 "is null for the times whose rows have expired, because the primary tags change");
         } else if (!field.is_tag) {
-            origins[field.place] = origin_of_column(s, (struct declared_index){i}, old.place);
+            origins[field.place] =
+                origin_of_column(s, (struct declared_index){i}, old.place, has_rounded);
         }
     }
     return origins;
@@ -213,7 +216,9 @@ static bool cast_sum(struct numeric_caster *k, size_t place, union sql_value sum
     }
     if (to.modifier >= 0 || !value_is_long(to.stored)) {
         int32_t scale = to.modifier >= 0 ? sql_numeric_limit_of(to.modifier).scale : 0;
-        k->has_rounded[place] |= sql_numeric_scale(sum.numeric) > scale;
+        /* A sum of floats does not show how many digits its rows had. */
+        k->has_rounded[place] |= sql_numeric_scale(sum.numeric) > scale ||
+                                 value_is_real(old_type_of(k->successors, place).stored);
         sum.numeric = sql_numeric_round(a, sum.numeric, scale, SQL_ROUND_HALF_AWAY);
     }
     if (!value_is_long(to.stored)) {
@@ -289,14 +294,31 @@ static struct table *make_hidden(const struct view_successors *s, size_t level, 
     return hidden;
 }
 
+static void finish_level(const struct view_successors *s, const struct table *level,
+                         const struct table *hidden, const struct late_plan *plan,
+                         const bool *has_rounded)
+{
+    struct bucket_writer w = {
+        .x = s->x, .view = hidden, .commit = view_successors_commit_apart, .owner = s->removed};
+    late_plan_mark(plan, &w);
+    for (size_t i = 1; i < s->added->column_count; i++) {
+        if (has_rounded[i]) {
+            view_successors_put_rounded(s, level, &w, i);
+        }
+    }
+    bucket_writer_end(&w);
+}
+
 void history_successors_copy(const struct view_successors *s, const struct rollup_tag_source *tags,
                              struct copy_pace *pace)
 {
     struct sql_execution *x = s->x;
     const struct table *levels[ROLLUP_LEVELS_MAX];
     size_t count = history_levels_of(sql_view_catalog(x->view), s->removed, levels);
-    const struct bucket_origin *origins = find_origins(s);
     bool *has_rounded = sql_new(x->arena, s->added->column_count, sizeof *has_rounded);
+    const struct bucket_origin *origins = find_origins(s, has_rounded);
+    struct late_plan plans[ROLLUP_LEVELS_MAX];
+    late_plans_make(s, levels, count, plans);
     uint64_t parent_id = 0;
     if (count != s->added->declared.history.level_count) {
         (void)sql_transaction_ask_rerun(x->transaction, x->context, "the history has changed");
@@ -316,12 +338,18 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
         }
         parent_id = hidden->id;
         hidden->time_floor = hidden->retention_ms > 0 ? levels[i]->time_floor : INT64_MIN;
-        if (sql_relation_begin_hidden(x, hidden, s->removed) != 0) {
+        if (!sql_failed(x->context) && sql_relation_begin_hidden(x, hidden, s->removed) != 0) {
             struct bucket_converter *converter = bucket_converter_open(
                 &levels[i]->declared.rollup, &hidden->declared.rollup, s->added, origins);
             struct numeric_caster caster;
             begin_casts(&caster, s, origins, converter, has_rounded);
-            view_successors_copy_buckets(s, levels[i], hidden, tags, pace, converter);
+            struct late_view source;
+            late_view_init(&source, x->view, levels[i], plans[i].joined);
+            struct view_successors of_level = *s;
+            of_level.buckets = &source.view;
+            view_successors_copy_buckets(&of_level, levels[i], hidden, tags, pace, converter);
+            late_view_deinit(&source);
+            finish_level(s, levels[i], hidden, &plans[i], has_rounded);
             end_casts(&caster);
             bucket_converter_close(converter);
         }

@@ -279,7 +279,7 @@ const struct table *sql_relation_fill(struct sql_execution *x, const struct tabl
     struct fill f = {.execution = x,
                      .removed = removed,
                      .added = added,
-                     .views = {x, removed, added, converted, {0}, rows},
+                     .views = {x, removed, added, converted, {0}, rows, NULL},
                      .slice_rows = trial != NULL ? trial->fill_slice_rows : 0};
     bool ok = prepare(&f) && copy_rows(&f, rows) &&
               (f.hidden_index == 0 || see_hidden_rows(x->transaction, x->context));

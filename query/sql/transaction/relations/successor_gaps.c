@@ -21,6 +21,11 @@ static bool has_key_tags_of(const struct table *t, const struct table *other)
     return has;
 }
 
+bool view_successors_keep_keys(const struct view_successors *s)
+{
+    return has_key_tags_of(s->added, s->removed) && has_key_tags_of(s->removed, s->added);
+}
+
 static void carry(const struct view_successors *s, struct bucket_writer *w, struct rollup_gap gap)
 {
     const unsigned ends = 1U << MEASURE_FIRST | 1U << MEASURE_LAST;
@@ -32,10 +37,11 @@ static void carry(const struct view_successors *s, struct bucket_writer *w, stru
         return;
     }
     /* Another type may take its count from another measure. */
-    if ((gap.functions & ~ends) != 0 && sql_names_have(s->converted, name)) {
+    if (gap.cause != GAP_ROUNDED && (gap.functions & ~ends) != 0 &&
+        sql_names_have(s->converted, name)) {
         gap.functions |= ~ends;
     }
-    if (!has_key_tags_of(s->added, s->removed) || !has_key_tags_of(s->removed, s->added)) {
+    if (!view_successors_keep_keys(s)) {
         gap.series_hash = 0;
     }
     bucket_writer_put_gap(w, s->removed, &gap, false);
@@ -74,6 +80,20 @@ static void put_losses(const struct view_successors *s, struct bucket_writer *w,
             gap.id = s->added->columns[field.place].id;
             gap.functions = lost_functions(&w->view->declared.rollup, converter, gap.id);
         }
+        bucket_writer_put_gap(w, s->added, &gap, false);
+    }
+}
+
+void view_successors_put_rounded(const struct view_successors *s, const struct table *level,
+                                 struct bucket_writer *w, size_t place)
+{
+    int64_t frozen = rollup_frozen_in(s->x->view, level);
+    if (frozen > INT64_MIN) {
+        const struct rollup_gap gap = {.cause = GAP_ROUNDED,
+                                       .subject = GAP_OF_COLUMN,
+                                       .id = s->added->columns[place].id,
+                                       .functions = 1U << MEASURE_SUM,
+                                       .times = {INT64_MIN, frozen - 1}};
         bucket_writer_put_gap(w, s->added, &gap, false);
     }
 }

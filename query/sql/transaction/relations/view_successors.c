@@ -239,8 +239,8 @@ void view_successors_copy_buckets(const struct view_successors *s, const struct 
 {
     struct sql_context *c = s->x->context;
     struct rollup_engine *engine = sql_view_engine_open(c->settings->io);
-    struct rollup_copy *copy =
-        rollup_copy_open(s->x->view, view, tags, s->added->tag_count, engine);
+    struct rollup_copy *copy = rollup_copy_open(s->buckets != NULL ? s->buckets : s->x->view, view,
+                                                tags, s->added->tag_count, engine);
     struct bucket_writer w = {.x = s->x,
                               .view = hidden,
                               .commit = view_successors_commit_apart,

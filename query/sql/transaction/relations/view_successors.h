@@ -15,6 +15,8 @@
 
 #include "sql/transaction/copy_pace.h"
 #include "sql/transaction/sql_relations.h"
+#include "tsdb/rollup/rollup_state.h"
+#include "tsdb/view.h"
 
 struct view_successors {
     struct sql_execution *x;
@@ -22,7 +24,8 @@ struct view_successors {
     const struct table *added;
     struct sql_list converted; /* the names of the fields whose values change */
     struct sql_list items;     /* struct successor; a stacked view follows the view that it reads */
-    const struct sql_select *rows; /* the query that fills the new table */
+    const struct sql_select *rows;   /* the query that fills the new table */
+    const struct tsdb_view *buckets; /* has the buckets to copy; NULL: the execution's view */
 };
 
 /* Whether the transaction and the cluster version allow a rewrite of 't' that converts nothing. */
@@ -64,5 +67,34 @@ struct rollup_copy;
 void view_successors_put_gaps(const struct view_successors *s, const struct table *view,
                               struct rollup_copy *copy, struct bucket_writer *w,
                               const struct bucket_converter *converter);
+/* Writes the gap of a column whose sums were rounded. */
+void view_successors_put_rounded(const struct view_successors *s, const struct table *level,
+                                 struct bucket_writer *w, size_t place);
+/* Whether each series has the same key in both tables. */
+bool view_successors_keep_keys(const struct view_successors *s);
+
+/* --- successor_late_rows.c --- */
+
+/* Both ranges have whole buckets of one level, and may be empty. */
+struct late_plan {
+    struct time_range late;   /* its rows stay late, except for those in 'joined' */
+    struct time_range joined; /* its late rows become part of the copied buckets */
+};
+
+/* Makes a plan for each level. The levels begin with the finest. */
+void late_plans_make(const struct view_successors *s, const struct table *const *levels,
+                     size_t count, struct late_plan *plans);
+/* Commits the late marks of the writer's hidden level, which must have its buckets. */
+void late_plan_mark(const struct late_plan *plan, const struct bucket_writer *w);
+
+/* Borrows a view, and shows the late rows of one level only at the times 'joined'. */
+struct late_view {
+    struct tsdb_view view;
+    struct version version;
+};
+
+void late_view_init(struct late_view *v, const struct tsdb_view *from, const struct table *level,
+                    struct time_range joined);
+void late_view_deinit(struct late_view *v);
 
 #endif
