@@ -9,7 +9,6 @@
 #include "proto/wire_message.h"
 
 enum { COMPRESSED_SIZE_MIN = 16 * LIMIT_KIB, DIFFERENCE = 255 };
-enum { PB_ROW_CHANGE_IS_MOVE = 8 };
 
 static void exclusive_or(uint8_t *data, struct bytes with)
 {
