@@ -191,6 +191,6 @@ TEST(service_http, a_full_disk_is_seen_from_outside)
     EXPECT_INT(ask(&f, "GET /readyz"), 200);
     EXPECT_INT(ask(&f, "GET /api/v1/nodes"), 200);
     EXPECT_CONTAINS(body(&f), "\"message\":\"disk full: writes are refused; ");
-    EXPECT_CONTAINS(body(&f), "}],\"healthy\":false}");
+    EXPECT_CONTAINS(body(&f), "}],\"healthy\":false,\"findings\":[{\"name\":\"TidemarkDiskFull\"");
     close_fixture(&f);
 }

@@ -7,7 +7,7 @@
 TEST(restore_changes, a_cause_names_a_table_by_its_name_its_id_or_its_database)
 {
     const struct restore_tree tree = {.kind = SQL_RELATION_TABLE, .name = {.name = "t"}};
-    const struct restorer r = {.tree = &tree, .old_database = "d", .relation_id = 7};
+    const struct restorer r = {.tree = &tree, .old_database = "d", .relation_id = 7, .lineage = 7};
     struct kept_cause cause = {.database = "d"};
     EXPECT(restore_names_object(&r, &cause));
     cause.name[0] = 't';
