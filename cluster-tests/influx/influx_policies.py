@@ -97,6 +97,20 @@ class Policies(unittest.TestCase):
         self.rows("one", "SELECT sum(w) INTO sums.total FROM autogen.e")
         self.assertEqual(self.rows("one", "SELECT w FROM e"), [[0, 2], [1, 4]])
 
+    def test_into_another_policy_may_copy_rows_and_add_fields(self):
+        self.replace_default("added", "e,h=a w=2.5,x=7 1\nk,g=b y=1i 1")
+        self.write("later w=1,x=2", db="added")
+        for text in ("* INTO p.e FROM autogen.e", "* INTO p.:MEASUREMENT FROM autogen./.*/",
+                     "sum(w) INTO p.e FROM autogen.e") * 2:
+            self.rows("added", f"SELECT {text} GROUP BY *")
+        for text in ("w INTO p.e FROM autogen.e", "w::integer INTO p.e FROM autogen.e GROUP BY *",
+                     "sum(w) AS w INTO p.e FROM autogen.e GROUP BY *",
+                     "w AS x INTO p.later FROM autogen.later"):
+            self.assertIn("overwrite its source",
+                          self.post("/query", db="added", q=f"SELECT {text}")[1], text)
+        self.assertEqual(self.rows("added", "SELECT w, x, sum FROM e"),
+                         [[0, None, None, 2.5], [1, 2.5, 7, None]])
+
     def replace_default(self, name, lines="e,h=a w=2 0"):
         self.write(lines, db=name)
         self.rows(name, f"CREATE RETENTION POLICY p ON {name} DURATION INF REPLICATION 1 DEFAULT")

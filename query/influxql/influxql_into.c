@@ -160,16 +160,17 @@ static const char *policy_of(const struct influxql_run *run, const struct influx
     return policy != NULL && policy[0] != '\0' ? policy : database_policy(d);
 }
 
-/* Fails if a source is the target's table under another policy's name. InfluxDB keeps the two apart,
- * so the statement does not mean to replace its source. 'd' holds the target. */
-static void refuse_shared_table(struct influxql_run *run, struct sql_list sources,
-                                const struct influxql_source *target, const struct database *d)
+/* Returns a source that is the target's table under another policy's name, or NULL. InfluxDB keeps the
+ * two apart, so the statement does not mean to replace its source. 'd' holds the target. */
+static const char *find_shared_table(struct influxql_run *run, struct sql_list sources,
+                                     const struct influxql_source *target, const struct database *d)
 {
-    for (uint32_t i = 0; i < sources.count && sql_continue(run->context); i++) {
+    const char *shared = NULL;
+    for (uint32_t i = 0; shared == NULL && i < sources.count && sql_continue(run->context); i++) {
         const struct influxql_source *source = sources.items[i];
         struct sql_list found = {0};
         if (source->subquery != NULL) {
-            refuse_shared_table(run, source->subquery->sources, target, d);
+            shared = find_shared_table(run, source->subquery->sources, target, d);
         } else if (strcmp(policy_of(run, source, d), policy_of(run, target, d)) != 0) {
             influxql_find_measurements(run, source, ACCESS_SELECT, &found);
         }
@@ -177,16 +178,15 @@ static void refuse_shared_table(struct influxql_run *run, struct sql_list source
             const struct influxql_measurement *m = found.items[k];
             if (strcmp(m->table->database, d->name) == 0 &&
                 (target->name == NULL || strcmp(target->name, m->name) == 0)) {
-                sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
-                         "the result would overwrite its source, because the policies %.40s and "
-                         "%.40s share the table %.60s; write into another measurement",
-                         policy_of(run, source, d), policy_of(run, target, d), m->name);
+                return m->name;
             }
         }
     }
+    return shared;
 }
 
-const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan)
+static const char *find_database(struct influxql_run *run, const struct influxql_plan *plan,
+                                 const char **shared)
 {
     struct sql_context *c = run->context;
     const struct influxql_source *target = plan->statement->target;
@@ -203,8 +203,19 @@ const char *influxql_into_database(struct influxql_run *run, const struct influx
     for (uint32_t i = 0; target->name == NULL && i < plan->sources.count; i++) {
         (void)sql_need_rights(c, ACCESS_INSERT, d->name, sql_name_at(plan->sources, i));
     }
-    refuse_shared_table(run, plan->statement->sources, target, d);
+    *shared = find_shared_table(run, plan->statement->sources, target, d);
     return sql_failed(c) ? NULL : d->name;
+}
+
+const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan)
+{
+    const char *shared = NULL;
+    const char *database = find_database(run, plan, &shared);
+    if (database != NULL && shared != NULL) {
+        influxql_fail_shared(run, shared);
+        return NULL;
+    }
+    return database;
 }
 
 const char *influxql_into_name(const struct influxql_plan *plan, const char *source)
@@ -226,7 +237,8 @@ void influxql_into_store(const struct influxql_select *s, const char *database,
 void influxql_into_run(struct influxql_run *run, struct influxql_written *sum)
 {
     const struct influxql_plan *plan = influxql_plan_make(run, run->statement);
-    const char *database = plan != NULL ? influxql_into_database(run, plan) : NULL;
+    const char *shared = NULL;
+    const char *database = plan != NULL ? find_database(run, plan, &shared) : NULL;
     if (database == NULL) {
         return;
     }
@@ -235,7 +247,7 @@ void influxql_into_run(struct influxql_run *run, struct influxql_written *sum)
     const bool *is_tag = find_tags(run->arena, plan);
     for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
         s.source = sql_name_at(plan->sources, i);
-        influxql_refuse_overwrite(&s, database, is_tag);
+        influxql_refuse_overwrite(&s, database, is_tag, shared != NULL);
     }
     for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
         s.source = sql_name_at(plan->sources, i);

@@ -20,8 +20,11 @@ void influxql_into_run(struct influxql_run *run, struct influxql_written *sum);
 /* --- influxql_overwrite.c --- */
 
 /* Fails if the result would change a value of a former default policy (influx_sharing.h). 'is_tag'
- * says which of its columns become tags. */
+ * says which of its columns become tags.
+ * With 'shares_source', all values of the target count as another policy's. */
 void influxql_refuse_overwrite(const struct influxql_select *s, const char *database,
-                               const bool *is_tag);
+                               const bool *is_tag, bool shares_source);
+/* Fails because 'table' is both source and target, under the names of two policies. */
+void influxql_fail_shared(struct influxql_run *run, const char *table);
 
 #endif

@@ -129,8 +129,52 @@ static void read_target(const struct influxql_select *s, const struct influxql_m
     influxql_table_read(s->run, m, &read, (struct influxql_sink){c, take_series, take_stored});
 }
 
+/* Whether the result consists of unchanged values of 'm', in their own series. */
+static bool copies_onto_itself(const struct influxql_select *s,
+                               const struct influxql_measurement *m)
+{
+    const struct influxql_plan *plan = s->plan;
+    bool is_same = plan->subqueries.count == 0 && plan->statement->fill == INFLUXQL_FILL_NULL;
+    for (uint32_t i = 0; i < plan->measurements.count; i++) {
+        const struct influxql_measurement *source = plan->measurements.items[i];
+        is_same &= strcmp(source->name, s->source) != 0 || source->table == m->table;
+    }
+    for (uint32_t i = 0; i < m->columns.count; i++) {
+        const struct influxql_column *column = m->columns.items[i];
+        is_same &= (column->type == INFLUXQL_TAG) == sql_names_have(s->tags, column->name);
+    }
+    for (uint32_t i = 0; is_same && i < plan->columns.count; i++) {
+        const struct influxql_expr *e = plan->columns.items[i];
+        const char *name = sql_name_at(plan->column_names, i);
+        const struct influxql_column *column = influxql_find_column(m, name, false);
+        is_same = e->kind == INFLUXQL_NAME && e->type != INFLUXQL_TAG &&
+                  strcmp(e->name, name) == 0 && (column == NULL || column->type == e->type);
+    }
+    return is_same;
+}
+
+static bool reads_any(struct sql_list expressions, struct sql_list names)
+{
+    for (uint32_t i = 0; i < expressions.count; i++) {
+        const struct influxql_expr *e = expressions.items[i];
+        if ((e->kind == INFLUXQL_NAME && sql_names_have(names, e->name)) ||
+            reads_any(e->args, names)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void influxql_fail_shared(struct influxql_run *run, const char *table)
+{
+    sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
+             "the result would overwrite its source, because both policies share the table %.60s; "
+             "write into another measurement",
+             table);
+}
+
 void influxql_refuse_overwrite(const struct influxql_select *s, const char *database,
-                               const bool *is_tag)
+                               const bool *is_tag, bool shares_source)
 {
     struct sql_context *context = s->run->context;
     struct influx_sharing sharing =
@@ -138,14 +182,23 @@ void influxql_refuse_overwrite(const struct influxql_select *s, const char *data
     const struct influxql_source target = {
         .database = database, .policy = "", .name = influxql_into_name(s->plan, s->source)};
     struct sql_list found = {0};
-    if (sharing.tables.size > 0) {
+    if (shares_source || sharing.tables.size > 0) {
         influxql_find_measurements(s->run, &target, ACCESS_INSERT, &found);
     }
     const struct influxql_measurement *m = found.count > 0 ? found.items[0] : NULL;
-    if (m == NULL || !influx_sharing_covers(sharing, m->table)) {
+    if (m == NULL || (!shares_source && !influx_sharing_covers(sharing, m->table))) {
         return;
     }
-    struct comparison c = {.until_ns = sharing.until_ns,
+    bool replaces = table_traits(m->table)->replaces_duplicates;
+    if (replaces && copies_onto_itself(s, m)) {
+        return;
+    }
+    if (shares_source && (!replaces || s->plan->subqueries.count > 0 ||
+                          reads_any(s->plan->columns, s->plan->column_names))) {
+        influxql_fail_shared(s->run, m->name);
+        return;
+    }
+    struct comparison c = {.until_ns = shares_source ? INT64_MAX : sharing.until_ns,
                            .range = {INT64_MAX, INT64_MIN},
                            .tags = s->tags,
                            .names = s->plan->column_names,
@@ -158,7 +211,9 @@ void influxql_refuse_overwrite(const struct influxql_select *s, const char *data
     }
     buf_deinit(&c.cells);
     buf_deinit(&c.text);
-    if (c.differs) {
+    if (c.differs && shares_source) {
+        influxql_fail_shared(s->run, m->name);
+    } else if (c.differs) {
         sql_fail(context, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "the result would replace values in %.60s that may belong to a former default "
                  "policy; write into another measurement, or, " INFLUX_SHARING_ADVICE,
