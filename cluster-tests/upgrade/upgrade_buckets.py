@@ -2,7 +2,7 @@
 """Each copy of buckets gives what release 0.5.0 gives: upgrade_buckets.py PROGRAMS
 
 A node of each release runs the same statements. After each operation, their results, their warnings
-and the bytes of all exported buckets must be equal.
+and the bytes of all exported buckets must be equal. The last test has the one intended difference.
 """
 
 import contextlib
@@ -118,6 +118,34 @@ class Buckets(unittest.TestCase):
                   ROWS.format("1, 863", "b"), PLAIN, KEEP, DROP_ROWS.format("02-01"),
                   "RESTORE TABLE t FROM BACKUP")
         self.compare("plain", *LEVELS)
+
+    def test_only_the_release_replaces_a_live_bucket_by_a_larger_old_one(self):
+        def buckets(connection):
+            return {(view, k, start): values for view, query in (
+                ("plain", "SELECT k, b, n, sum FROM plain"),
+                ("t@2h", "SELECT k, time_bucket('2h', ts), count(*), sum(i) FROM t GROUP BY 1, 2"))
+                    for k, start, *values in connection.execute(query)}
+        (_, release, _), (_, current, _) = self.nodes
+        self.both(KEEP, DROP_ROWS.format("03-01"))
+        self.back_up()
+        old = buckets(current)
+        self.both("DROP TABLE t CASCADE", WIDE, ROWS.format("1, 900, 2", "a,c"),
+                  ROWS.format("1, 900", "b"), PLAIN, KEEP, DROP_ROWS.format("02-01"))
+        live = buckets(current)
+        for _, connection, backup in self.nodes:
+            self.warnings = []
+            connection.execute(f"RESTORE TABLE t FROM BACKUP '{backup}'")
+        differing = [key[0] for key in old.keys() & live.keys() if old[key] != live[key]]
+        for view in "plain", "t@2h":
+            self.assertRegex("\n".join(self.warnings),
+                             f'(?m)^{differing.count(view)} frozen buckets of "{view}" differ.* AS')
+        self.assertTrue(buckets(release) == live | old)
+        self.assertTrue(buckets(current) == old | live)
+        self.warnings = []
+        current.execute("SELECT count(*) FROM t WHERE ts >= '2020-02-01Z'")
+        self.assertEqual(self.warnings, [])
+        current.execute("SELECT count(*) FROM t WHERE ts >= '2020-01-01Z'")
+        self.assertRegex(" ".join(self.warnings), r"lacks rows .*\(not restored\)")
 
 
 if __name__ == "__main__":
