@@ -88,6 +88,18 @@ class Identity(RuleCase):
         self.said("cannot restore constraint.*CREATE INDEX i")
         self.assertEqual(self.sql("SELECT DISTINCT t.a, b, v.a FROM t, v"), [("B", "A", "A")])
 
+    def test_a_dry_run_predicts_which_constraints_cannot_come_back(self):
+        self.sql("CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE, b int UNIQUE, c int UNIQUE,"
+                 " d int CHECK (d > 0))",
+                 "INSERT INTO t SELECT i, i, i, i, i FROM generate_series(1, 20) i")
+        backup = self.saved()
+        self.sql(*(f"ALTER TABLE t DROP CONSTRAINT t_{name}"
+                   for name in ("a_key", "b_key", "c_key", "d_check")),
+                 "DELETE FROM t WHERE id > 5", "INSERT INTO t VALUES (21, 1, 20, 21, 0)")
+        self.assertEqual(self.restore(backup), {"t": (False, 15, 5)})
+        self.assertEqual(sorted(text.split('"')[1] for text in self.warnings),
+                         ["t_a_key", "t_b_key", "t_d_check"])
+
     def test_a_conversion_is_refused_before_anything_changes(self):
         self.sql(METERS, fill("a"), VIEW)
         backup, before = self.saved(), self.contents()

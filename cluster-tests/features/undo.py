@@ -114,9 +114,6 @@ class Restore(Step):
         has_checkpoint = self.check_checkpoints(run)
         prediction = run.client.sql(f"{text} DRY RUN")
         reply = run.sql(text, QUOTAS, may_fail=True)
-        if any("could not create unique index" in warning for warning in reply.warnings) and any(
-                len({row.key for row in t.rows}) < len(t.rows) for t in run.db.tables.values()):
-            raise Astray("live rows violate an old key, and a dry run tests no constraint")
         if "repeated at a quota" not in run.facts and (
                 (prediction.rows, prediction.error) != (reply.rows, reply.error)
                 or [text for text in prediction.warnings if GAP not in text] != reply.warnings):
@@ -270,6 +267,8 @@ class Judge:
         run.sources[name] = [outcome.source], facts
         if not self.statement.new:
             self.check_later_rows(name, source)
+        elif "since Expire" in facts:
+            run.told(words="the copy lacks any rows that arrived under the shorter retention")
         if live and (live.has_sites, live.kind.constants) != (
                 source.has_sites, source.kind.constants):
             raise Astray("the model has no table with the fields of two kinds")
@@ -308,6 +307,9 @@ class Judge:
         run, table = self.run, outcome.table
         if outcome.source.history or outcome.source.has_own_keep:  # its retention outlasts history
             run.told([name], "keeps its longer one")
+        if outcome.source.kind.duplicates == "fail" and len(
+                {row.key for row in table.rows}) < len(table.rows):
+            run.told(words="cannot restore constraint .* could not create unique index")
         if outcome.new_columns:
             run.told([name], "back, with nulls")
         run.told(taken, "cannot restore|another query")

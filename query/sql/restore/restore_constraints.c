@@ -4,6 +4,7 @@
 #include "sql/describe/sql_describe.h"
 #include "sql/restore/field_map.h"
 #include "sql/statements/definitions.h"
+#include "sql/transaction/relations/relation_steps.h"
 #include "tsdb/catalog/table_role.h"
 
 static void print_change(const char *table, const char *verb, const char *constraint,
@@ -76,6 +77,26 @@ static bool has_renamed_index(const struct restorer *r, const struct table *t,
     return has;
 }
 
+/* For a dry run: fails as the addition of a key or a check would. The old rows meet it, so the cause is a live row, alone or together with a restored one. */
+static void predict_violation(struct restorer *r, const struct table *live,
+                              const struct constraint *k)
+{
+    const struct restore_item *item = restore_item_of_live(r, live->id);
+    if (item == NULL || k->is_unvalidated ||
+        (k->kind != CONSTRAINT_CHECK && !constraint_is_unique(k)) ||
+        !sql_relation_validate_in(r->x, restore_plan_view(r), live, k) ||
+        !constraint_identifies_rows(k) || item->restored_count == 0) {
+        return;
+    }
+    struct restore_item trial = *item;
+    trial.tried_key = k;
+    trial.counts.displaced = 0;
+    if (restore_rows(&r->source, &trial, item->old, INT64_MAX) &&
+        trial.counts.displaced > item->counts.displaced) {
+        sql_fail(r->x->context, SQLSTATE_UNIQUE_VIOLATION, SQL_DUPLICATES_FORMAT, k->name);
+    }
+}
+
 static void add_constraint(struct restorer *r, const struct table *t,
                            const struct constraint *declared)
 {
@@ -100,7 +121,10 @@ static void add_constraint(struct restorer *r, const struct table *t,
                      k.name, sql_keep_buf(r->x->arena, &text));
         return;
     }
-    if (!run_addition(r, &k, "") && sqlstate_is(error->state, SQLSTATE_FOREIGN_KEY_VIOLATION)) {
+    if (restore_is_planning(r)) {
+        predict_violation(r, live, declared);
+    } else if (!run_addition(r, &k, "") &&
+               sqlstate_is(error->state, SQLSTATE_FOREIGN_KEY_VIOLATION)) {
         RESTORE_WARN(r, "foreign key \"%s\" is restored as NOT VALID: %s", k.name, error->detail);
         *error = (struct sql_error){0};
         (void)run_addition(r, &k, " NOT VALID");

@@ -104,6 +104,9 @@ static bool predict_batch(struct restorer *r, struct row_copy *k)
                                  i == 0 ? INT64_MAX : table_floor_at(t, s->next_ms));
         }
     }
+    if (k->item->tried_key != NULL && !sql_failed(r->x->context)) {
+        row_matcher_try_key(&k->matcher, restore_plan_view(r), k->item->tried_key);
+    }
     return !sql_failed(r->x->context);
 }
 

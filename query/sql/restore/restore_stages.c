@@ -176,7 +176,7 @@ static void tell_of_later_checkpoints(struct restorer *r)
         if (k->index > r->source.index && restore_precedes_shortening(r) &&
             kept_causes_find(&k->causes, &(struct kept_cause){.kind = KEPT_LATER_ROWS}) != NULL) {
             RESTORE_WARN(r,
-                         "the copy lacks the rows that arrived under the shorter retention: "
+                         "the copy lacks any rows that arrived under the shorter retention: "
                          "restore without AS, or also FROM CHECKPOINT %" PRIu64
                          " and the later ones",
                          k->index);

@@ -80,6 +80,7 @@ struct restore_item {
     int64_t frozen_min;    /* of a materialized view: how far it may be unfrozen */
     int64_t frozen;        /* its boundary while it takes buckets */
     bool has_overdue_rows; /* some have expired during the copy */
+    const struct constraint *tried_key; /* in a trial: a key that the live table is to get */
 };
 
 /* The live state with the definitions that the statement will give it. */

@@ -395,6 +395,12 @@ bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live)
     return !sql_failed(context_of(m));
 }
 
+void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
+                         const struct constraint *k)
+{
+    match_key(m, live, k, ROW_DISPLACED);
+}
+
 void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,
                           const struct tsdb_view *v, int64_t end)
 {

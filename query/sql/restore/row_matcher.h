@@ -52,6 +52,9 @@ bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
 void row_matcher_begin_batch(struct row_matcher *m);
 /* The map must have the table of the view. */
 bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live);
+/* Marks the missing rows as displaced whose values in the fields of 'k' a live row has. */
+void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
+                         const struct constraint *k);
 /* For a table with times: marks the missing rows as present that an earlier source has had before 'end'. The map of 'earlier' has that table as its live one. */
 void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,
                           const struct tsdb_view *v, int64_t end);

@@ -35,6 +35,12 @@ uint64_t sql_relation_begin_hidden(struct sql_execution *x, struct table *hidden
  * 'steps'. */
 void sql_relation_commit_hidden(struct sql_execution *x, struct buf *steps);
 
+#define SQL_DUPLICATES_FORMAT "could not create unique index \"%s\""
+
+/* The query of sql_relation_validate(), without its locks. The table need not have the constraint. A NULL view is that of the transaction. */
+bool sql_relation_validate_in(struct sql_execution *x, struct tsdb_view *view,
+                              const struct table *t, const struct constraint *k);
+
 /* Makes 'catalog' the context's catalog until the statement ends. Takes over the reference. */
 void sql_relation_use_catalog(struct sql_execution *x, struct catalog *catalog);
 

@@ -35,12 +35,13 @@ static void describe(struct sql_inner *inner, const struct sql_query *query, str
     buf_deinit(&text);
 }
 
-/* Runs the query in inner->text, stores its first row in 'out', and frees 'inner'. */
-static bool find(struct sql_execution *x, struct sql_inner *inner, struct finding *out)
+/* Runs the query in inner->text, stores its first row in 'out', and frees 'inner'. Without 'given', it reads the transaction's view. */
+static bool find(struct sql_execution *x, struct tsdb_view *given, struct sql_inner *inner,
+                 struct finding *out)
 {
     struct sql_context *c = &inner->context;
     struct sql_list statements = {0};
-    struct tsdb_view *view = sql_transaction_own_view(x->transaction, c);
+    struct tsdb_view *view = given != NULL ? given : sql_transaction_own_view(x->transaction, c);
     buf_printf(&inner->text, " LIMIT 1");
     out->is_found = false;
     if (view != NULL && sql_parse(&inner->arena, buf_bytes(&inner->text), &statements)) {
@@ -55,7 +56,7 @@ static bool find(struct sql_execution *x, struct sql_inner *inner, struct findin
         sql_cursor_close(cursor);
     }
     bool ok = sql_inner_deinit(inner, x->context);
-    if (view != NULL) {
+    if (view != given) {
         sql_transaction_release(x->transaction, view);
     }
     return ok;
@@ -83,7 +84,7 @@ bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool 
         return false;
     }
     begin_query(x, &inner, t);
-    bool ok = find(x, &inner, &finding);
+    bool ok = find(x, NULL, &inner, &finding);
     *is_empty = !finding.is_found;
     return ok;
 }
@@ -100,7 +101,7 @@ bool sql_relation_validate_not_null(struct sql_execution *x, const struct table 
     buf_printf(&inner.text, " WHERE ");
     sql_inner_put_name(&inner, field);
     buf_printf(&inner.text, " IS NULL");
-    return find(x, &inner, &finding) &&
+    return find(x, NULL, &inner, &finding) &&
            (!finding.is_found || sql_fail_stored_nulls(x->context, t, field));
 }
 
@@ -171,7 +172,7 @@ static bool fail_key(struct sql_context *c, const struct table *t, const struct 
 {
     bool is_unique = constraint_is_unique(k);
     if (is_unique) {
-        sql_fail(c, SQLSTATE_UNIQUE_VIOLATION, "could not create unique index \"%s\"", k->name);
+        sql_fail(c, SQLSTATE_UNIQUE_VIOLATION, SQL_DUPLICATES_FORMAT, k->name);
     } else {
         sql_fail(c, SQLSTATE_FOREIGN_KEY_VIOLATION,
                  "insert or update on table \"%s\" violates foreign key constraint \"%s\"", t->name,
@@ -199,14 +200,20 @@ static bool close_parent(struct sql_execution *x, const struct table *t, const s
 bool sql_relation_validate(struct sql_execution *x, const struct table *t,
                            const struct constraint *k)
 {
-    struct sql_context *c = x->context;
-    const struct table *parent = catalog_relation(c->catalog, k->parent_id);
+    const struct table *parent = catalog_relation(x->context->catalog, k->parent_id);
     if (k->kind >= CONSTRAINT_INDEX) {
         return true;
     }
     if (!close_table(x, t) || (k->kind == CONSTRAINT_FOREIGN_KEY && !close_parent(x, t, parent))) {
         return false;
     }
+    return sql_relation_validate_in(x, NULL, t, k);
+}
+
+bool sql_relation_validate_in(struct sql_execution *x, struct tsdb_view *view,
+                              const struct table *t, const struct constraint *k)
+{
+    struct sql_context *c = x->context;
     struct sql_inner inner;
     struct finding finding = {0};
     if (k->kind == CONSTRAINT_CHECK) {
@@ -216,13 +223,13 @@ bool sql_relation_validate(struct sql_execution *x, const struct table *t,
         buf_printf(&inner.text, " WHERE NOT (%s\n) AND NULL::timestamptz(9) IS NULL", k->text);
     } else if (k->kind == CONSTRAINT_FOREIGN_KEY) {
         sql_inner_init(&inner, c);
-        put_orphans(&inner, t, k, parent);
+        put_orphans(&inner, t, k, catalog_relation(c->catalog, k->parent_id));
     } else {
         sql_inner_init(&inner, c);
         put_keys(&inner, t, k);
         buf_printf(&inner.text, " HAVING count(*) > 1");
     }
-    if (!find(x, &inner, &finding) || !finding.is_found) {
+    if (!find(x, view, &inner, &finding) || !finding.is_found) {
         return !sql_failed(c);
     }
     if (k->kind != CONSTRAINT_CHECK) {
