@@ -90,11 +90,7 @@ class TableAudit:
         reply = self.run.ask(text, 1)
         self.gaps = [text for text in reply.warnings
                      if re.search(f"{STALE}|{LATER_VIEW}|{DOUBT}|{ROUNDED}", text)]
-        # A query names only one gap, so a doubt can hide one that the model does not follow.
-        if not (re.search(DOUBT, " ".join(self.gaps)) and self.run.ask(
-                f"SELECT 1 FROM pg_stat_materialized_views WHERE relname LIKE '{self.name}@%'"
-                " AND gaps::text LIKE '%lacks%'", 1).rows):
-            reply.warnings = [text for text in reply.warnings if text not in self.gaps]
+        reply.warnings = [text for text in reply.warnings if text not in self.gaps]
         return reply
 
     def check(self, summaries):

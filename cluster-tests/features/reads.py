@@ -157,8 +157,7 @@ class Query(Step):
             if any(row not in history.rows for row in table.rows):
                 run.facts.add("history lacks stored rows")
             has_doubt = "repeats" in history.announced and run.told(words=DOUBT)
-            # A query names only one gap, so a doubt can hide an announced one.
-            if has_doubt and (history.doubted or (self.needs(table) - {"job"}) & history.announced):
+            if has_doubt and history.doubted:
                 run.facts.add("unknown old values")
             if has_doubt and "RunRule" in run.facts:  # such a run resolves no alert
                 found = {key: value for key, value in found.items() if key in wanted}

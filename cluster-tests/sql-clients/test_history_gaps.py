@@ -88,6 +88,19 @@ class Gaps(unittest.TestCase):
         self.run_all("TRUNCATE t")
         self.assertIsNone(self.gaps())
 
+    def test_a_gap_hides_none_of_another_cause_or_column(self):
+        self.run_all("INSERT INTO t VALUES ('2025-01-01', 'a', 5, 5, 5)",
+                     "SELECT drop_chunks('t', timestamptz '2025-01-03')",
+                     f"{KEEP} EXCEPT (v, w)", KEEP)
+        query = urllib.parse.urlencode(
+            {"db": self.database, "q": "SELECT sum(v), sum(w) FROM t WHERE time >= '2025-01-01'"})
+        for text in (self.warning("sum(v), sum(w)"),
+                     str(web.post(self.node.https[0], f"/query?{query}", b"").json())):
+            for words in "may miscount", LACKS_V, 'lacks "w"':
+                self.assertEqual(text.count(words), 1, text)
+        self.assertIn(LACKS_V, self.run_all(
+            "CREATE ALERT a EVERY 1h AS SELECT sum(v) AS value FROM t WHERE ts > '-infinity'"))
+
     def test_a_rewrite_records_what_it_cannot_convert(self):
         self.run_all("ALTER TABLE t ALTER v TYPE int8 USING v * 2, ALTER w TYPE float8",
                      "ALTER TABLE t SET (tsdb.segmentby = 'k, line')")

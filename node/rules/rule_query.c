@@ -309,7 +309,7 @@ bool rule_query_run(struct rule_query *q, const struct sql_settings *settings,
     (void)sql_guard_run(&v.context, run_guarded, &v);
     sql_cursor_close(v.cursor);
     for (const struct sql_remark *r = NULL; (r = sql_remark_take(&v.context)) != NULL;) {
-        if (r->kind == SQL_REMARK_INCOMPLETE) {
+        if (r->kind == SQL_REMARK_INCOMPLETE && q->omission[0] == '\0') {
             memcpy(q->omission, r->text, sizeof q->omission);
         } else if (r->kind == SQL_REMARK_INEXACT) {
             memcpy(q->inexactness, r->text, sizeof q->inexactness);

@@ -78,12 +78,12 @@ bool influxql_take_remarks(struct sql_context *c, bool wants_advice, char *messa
     static const char more[] = ". Other remarks are left out";
     const struct sql_remark *all[(SQL_REMARK_ADVICE + 1) * SQL_REMARKS_MAX];
     size_t count = 0;
-    bool warns = false;
+    size_t warning_count = 0;
     for (const struct sql_remark *r = NULL; (r = sql_remark_take(c)) != NULL;) {
         if (sql_remark_warns(r)) {
-            memmove((void *)(all + 1), (const void *)all, count++ * sizeof(void *));
-            all[0] = r;
-            warns = true;
+            memmove((void *)(all + warning_count + 1), (const void *)(all + warning_count),
+                    (count++ - warning_count) * sizeof(void *));
+            all[warning_count++] = r;
         } else if (r->kind != SQL_REMARK_ADVICE || wants_advice) {
             all[count++] = r;
         }
@@ -96,5 +96,5 @@ bool influxql_take_remarks(struct sql_context *c, bool wants_advice, char *messa
         }
         (void)snprintf(message + used, size - used, "%s%s", used > 0 ? "; " : "", all[i]->text);
     }
-    return warns;
+    return warning_count > 0;
 }

@@ -98,8 +98,8 @@ static void warn_of_resolution(const struct slider *s, const char *name)
             text = text != NULL ? sql_printf(a, "%s; later %s", text, own) : own;
             is_estimated |= source->is_estimated && !s->has_seen_only_ends;
         }
-        if (source->gap != NULL) {
-            warn_of_gap(s, source->gap);
+        for (uint32_t k = 0; k < source->gaps.count; k++) {
+            warn_of_gap(s, source->gaps.items[k]);
         }
         if (source->is_incomplete) {
             warn_of_omission(s, PROMQL_LACKS_LAST);

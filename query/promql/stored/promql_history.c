@@ -187,10 +187,11 @@ static void read_view(struct pass *p, const struct promql_view *view, const stru
     starts.to_ms = view->until_ms <= starts.to_ms ? view->until_ms - 1 : starts.to_ms;
     struct promql_source *source = source_of(h, view);
     for (uint32_t i = 0; i < view->gaps.count; i++) {
-        const struct promql_gap *gap = view->gaps.items[i];
+        struct promql_gap *gap = view->gaps.items[i];
         if ((gap->series_hash == 0 || gap->series_hash == series->hash) &&
-            (source->gap == NULL || (gap->is_loss && !source->gap->is_loss))) {
-            source->gap = gap;
+            (source->cause_bits & gap->cause_bit) == 0) {
+            source->cause_bits |= gap->cause_bit;
+            sql_list_add(h->arena, &source->gaps, gap);
         }
     }
     promql_buckets_begin(source->reader, series, starts);

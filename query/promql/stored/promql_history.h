@@ -17,6 +17,7 @@
 struct promql_gap {
     const char *warning;
     uint64_t series_hash; /* 0: all series */
+    unsigned cause_bit;
     bool is_loss;
 };
 
@@ -147,9 +148,10 @@ struct promql_source {
     const struct promql_view *view;
     struct promql_bucket_reader *reader;
     bool is_used;
-    bool is_incomplete;           /* a bucket has samples, but not its last one */
-    bool is_estimated;            /* a span's summary had to be guessed */
-    const struct promql_gap *gap; /* one that a series has met, preferably a loss; may be NULL */
+    bool is_incomplete;   /* a bucket has samples, but not its last one */
+    bool is_estimated;    /* a span's summary had to be guessed */
+    struct sql_list gaps; /* struct promql_gap: of each cause, the first that a series has met */
+    unsigned cause_bits;  /* of those */
 };
 
 struct promql_history {

@@ -305,8 +305,8 @@ static void find_gaps(struct sql_arena *a, struct promql_view *h, struct promql_
         struct promql_gap *found = sql_take(a, sizeof *found);
         struct buf text = {0};
         history_gap_print_warning(&all, gap, &text);
-        *found =
-            (struct promql_gap){sql_keep_buf(a, &text), gap->series_hash, rollup_gap_is_loss(gap)};
+        *found = (struct promql_gap){sql_keep_buf(a, &text), gap->series_hash, 1U << gap->cause,
+                                     rollup_gap_is_loss(gap)};
         sql_list_add(a, &h->gaps, found);
     }
 }

@@ -116,8 +116,11 @@ static struct sql_list list_warnings(const struct streamer *s)
             sql_names_add(a, &warnings,
                           sql_printf(a, "%s%s", promql_describe_view(a, source->view), advice));
         }
-        if (source->gap != NULL && source->gap->is_loss) {
-            sql_names_add(a, &warnings, source->gap->warning);
+        for (uint32_t k = 0; k < source->gaps.count; k++) {
+            const struct promql_gap *gap = source->gaps.items[k];
+            if (gap->is_loss) {
+                sql_names_add(a, &warnings, gap->warning);
+            }
         }
         if (source->is_incomplete) {
             sql_names_add(a, &warnings, PROMQL_LACKS_LAST);

@@ -3,12 +3,17 @@
 #include "sql/core/sql_remarks.h"
 #include "sql/executor/scan/scan_history.h"
 
+/* Each cause and column gets one warning. After this many, only a further cause does. */
+enum { NAMED_MAX = 8 };
+
 struct gap_search {
     struct sql_operator *op;
     struct tsdb_query query;
     const struct scan_request *request; /* may be NULL */
     bool is_listed;
     struct sql_series_list selected;
+    const struct rollup_gap *named[SQL_REMARKS_MAX];
+    size_t named_count;
 };
 
 static bool reads_field(const struct sql_program *p, struct sql_list expressions, size_t source)
@@ -66,7 +71,34 @@ static bool is_affected(struct gap_search *s, const struct table *level,
     return reads_series(s, gap->series_hash);
 }
 
-/* One warning of each kind is enough, because the catalog lists all gaps. */
+static bool is_named(const struct gap_search *s, const struct rollup_gap *gap)
+{
+    bool is = false;
+    for (size_t i = 0; i < s->named_count && !is; i++) {
+        const struct rollup_gap *other = s->named[i];
+        is = other->cause == gap->cause &&
+             (s->named_count >= NAMED_MAX ||
+              (other->subject == gap->subject && other->id == gap->id));
+    }
+    return is;
+}
+
+static void report(struct gap_search *s, struct history_gaps all, bool of_late_rows)
+{
+    for (const struct rollup_gap *gap; (gap = history_gaps_next(&all)) != NULL;) {
+        if ((gap->cause == GAP_LATE_ROWS) == of_late_rows && s->named_count < SQL_COUNT(s->named) &&
+            !is_named(s, gap) && (s->request == NULL || is_affected(s, all.holder, gap))) {
+            struct buf text = {0};
+            history_gap_print_warning(&all, gap, &text);
+            sql_remark_add(s->op->run->context,
+                           rollup_gap_is_loss(gap) ? SQL_REMARK_INCOMPLETE : SQL_REMARK_INEXACT,
+                           &text);
+            s->named[s->named_count++] = gap;
+        }
+    }
+}
+
+/* A rule has room for only the first warning, so a certain loss precedes a possible miscount. */
 void sql_report_gaps(struct sql_operator *op, const struct tsdb_query *query,
                      const struct scan_request *r)
 {
@@ -75,17 +107,6 @@ void sql_report_gaps(struct sql_operator *op, const struct tsdb_query *query,
     struct history_gaps all =
         history_gaps_of(op->run->view, r != NULL ? r->table : scan->rollup.view, times);
     struct gap_search s = {.op = op, .query = *query, .request = r};
-    bool has_warned[SQL_REMARK_INEXACT + 1] = {false};
-    bool has_warned_of_rounding = false;
-    for (const struct rollup_gap *gap; (gap = history_gaps_next(&all)) != NULL;) {
-        enum sql_remark_kind kind =
-            rollup_gap_is_loss(gap) ? SQL_REMARK_INCOMPLETE : SQL_REMARK_INEXACT;
-        bool *is_told = gap->cause == GAP_ROUNDED ? &has_warned_of_rounding : &has_warned[kind];
-        if (!*is_told && (r == NULL || is_affected(&s, all.holder, gap))) {
-            struct buf text = {0};
-            history_gap_print_warning(&all, gap, &text);
-            sql_remark_add(op->run->context, kind, &text);
-            *is_told = true;
-        }
-    }
+    report(&s, all, false);
+    report(&s, all, true);
 }
