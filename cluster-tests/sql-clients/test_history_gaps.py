@@ -101,6 +101,13 @@ class Gaps(unittest.TestCase):
         self.assertIn(LACKS_V, self.run_all(
             "CREATE ALERT a EVERY 1h AS SELECT sum(v) AS value FROM t WHERE ts > '-infinity'"))
 
+    def test_a_cut_through_a_bucket_of_only_late_rows_warns(self):
+        self.run_all("INSERT INTO t VALUES ('2024-06-01 00:40', 'c', 1, 2, 3)")
+        for rest in ("AND ts >= '2024-06-01 00:30'",
+                     "AND ts < '2024-07-01' GROUP BY time_bucket('10 minutes', ts)"):
+            self.assertIn("may be inexact", self.warning("count(*)", rest))
+        self.assertEqual(self.warning("count(*)", "AND ts >= '2024-05-01 00:30'"), "")
+
     def test_a_rewrite_records_what_it_cannot_convert(self):
         self.run_all("ALTER TABLE t ALTER v TYPE int8 USING v * 2, ALTER w TYPE float8",
                      "ALTER TABLE t SET (tsdb.segmentby = 'k, line')")

@@ -87,6 +87,30 @@ static void report_omission(const struct sql_history_scan *h)
     name_view(h);
 }
 
+static bool has_late_mark(const struct rollup_marks *marks, int64_t from, int64_t until)
+{
+    bool has = false;
+    for (size_t i = 0; i < marks->count && !has; i++) {
+        const struct rollup_mark *m = &marks->items[i];
+        has = m->kind >= MARK_LATE && m->first <= until && from <= m->last;
+    }
+    return has;
+}
+
+/* Late rows are read as buckets too, before any level stores them. */
+static bool may_read_buckets(const struct sql_history_scan *h, const struct table *level,
+                             int64_t from, int64_t until)
+{
+    const struct tsdb_view *v = h->op->run->view;
+    bool may = history_view_may_have(v, level, from, until);
+    for (size_t i = 0; i < rollups_count(v->version->rollups) && from <= until && !may; i++) {
+        const struct rollup_state *s = v->version->rollups->items[i];
+        may = s->source_id == h->op->plan->scan.table->id &&
+              (has_late_mark(&s->late, from, until) || has_late_mark(&s->marks, from, until));
+    }
+    return may;
+}
+
 /* Whether the times before 'edge' and those from it on may share a stored bucket. A gap in the
  * history does not count, because whether it shows depends on how the buckets lie in files. */
 static bool is_within_bucket(const struct sql_history_scan *h, int64_t edge)
@@ -95,11 +119,10 @@ static bool is_within_bucket(const struct sql_history_scan *h, int64_t edge)
     if (span == NULL || edge == INT64_MIN) {
         return false;
     }
-    const struct tsdb_view *v = h->op->run->view;
     const struct rollup_definition *d = &span->level->declared.rollup;
     return ((sql_wide)edge - d->origin) % d->width != 0 &&
-           history_view_may_have(v, span->level, INT64_MIN, edge) &&
-           history_view_may_have(v, span->level, edge, INT64_MAX);
+           may_read_buckets(h, span->level, INT64_MIN, edge) &&
+           may_read_buckets(h, span->level, edge, INT64_MAX);
 }
 
 /* Whether the query's buckets may cut those of a level between two times. */
@@ -115,7 +138,7 @@ static bool cuts_level(const struct sql_history_scan *h, const struct table *lev
      * year by year while it has buckets. */
     int64_t year = 365 * SQL_DAY / unit;
     int64_t since = last < limit ? last : limit;
-    while (since > year - limit && history_view_may_have(h->op->run->view, level, from, since)) {
+    while (since > year - limit && may_read_buckets(h, level, from, since)) {
         since -= year;
         grid.since = (since > from ? since : from) * unit;
         if (!sql_buckets_fit(h->op, scan->buckets, grid)) {
