@@ -78,6 +78,14 @@ class Identity(RuleCase):
         self.assertEqual(self.restore(f"DATABASE {self.database}"),
                          {"u": (False, 0, 20), "w": (False, 0, 0)})
 
+    def test_a_later_drop_under_another_name_is_reported(self):
+        self.sql(*PAIRS)
+        self.mistake("TRUNCATE t")
+        self.sql("INSERT INTO t VALUES (99)", "ALTER TABLE t RENAME TO u")
+        self.mistake("DROP TABLE u")
+        self.assertEqual(self.restore(), {"t": (True, 20, 0)})
+        self.said('a later change needs FROM CHECKPOINT.*"u"')
+
     def test_columns_are_followed_through_renames_and_rewrites(self):
         self.sql(*PAIRS, "CREATE VIEW v AS SELECT DISTINCT a FROM t", "CREATE INDEX i ON t (a)")
         backup = self.saved()

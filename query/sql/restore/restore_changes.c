@@ -13,7 +13,8 @@ enum { TOLD_MAX = 20, NAMES_SIZE = 120 };
 struct account {
     struct restorer *r;
     const struct kept_checkpoint *chosen;
-    struct sql_list lists; /* struct kept_list; the first is that of this node */
+    struct sql_list lists;       /* struct kept_list; the first is that of this node */
+    const struct table *dropped; /* the old relation that is meant, if it is gone; or NULL */
 };
 
 bool restore_names_object(const struct restorer *r, const struct kept_cause *cause)
@@ -113,6 +114,13 @@ static void warn_of_children(const struct account *a)
 
 /* --- later changes --- */
 
+/* A dropped relation may have had other names since the checkpoint. */
+static bool concerns(const struct account *a, const struct kept_cause *c)
+{
+    return restore_names_object(a->r, c) ||
+           (a->dropped != NULL && c->relation_id == table_relation_id(a->dropped));
+}
+
 /* A peer may have released a checkpoint that this node keeps. */
 static bool is_kept_here(const struct restorer *r, const struct kept_cause *c)
 {
@@ -131,7 +139,7 @@ static void collect_uncovered(const struct account *a, const struct kept_causes 
     for (size_t i = 0; i < all->count; i++) {
         const struct kept_cause *c = &all->items[i];
         if (c->index <= a->chosen->index || restore_was_empty(c) ||
-            (c->database[0] != '\0' && (!restore_names_object(a->r, c) || is_kept_here(a->r, c)))) {
+            (c->database[0] != '\0' && (!concerns(a, c) || is_kept_here(a->r, c)))) {
             continue;
         }
         struct kept_cause *like = kept_causes_find(out, c);
@@ -189,8 +197,7 @@ static void warn_of_later_checkpoints(const struct account *a)
             const struct kept_cause *c = &k->causes.items[i];
             /* The rows of an expiry are read from the later checkpoints anyway. */
             bool is_read = c->kind == KEPT_EXPIRY && restore_precedes_shortening(a->r);
-            if (restore_names_object(a->r, c) && !restore_was_empty(c) && !is_read &&
-                count++ < TOLD_MAX) {
+            if (concerns(a, c) && !restore_was_empty(c) && !is_read && count++ < TOLD_MAX) {
                 RESTORE_WARN(a->r, "a later change needs FROM CHECKPOINT %" PRIu64 ": %s", k->index,
                              change_text(a, c, k->index));
             }
@@ -257,6 +264,9 @@ void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *
     for (uint32_t i = 0; i < peers.count; i++) {
         sql_list_add(r->x->arena, &a.lists, &((struct sql_kept_peer *)peers.items[i])->list);
     }
+    const struct table *old =
+        restore_is_of_database(r) ? NULL : restore_find_named(r, r->source.catalog);
+    a.dropped = old != NULL && restore_find_heir(r, old) == NULL ? old : NULL;
     tell_undone(&a);
     warn_of_uncovered(&a);
     warn_of_later_checkpoints(&a);
