@@ -192,7 +192,10 @@ class TableAudit:
             ideal, seen = wanted.get(key, []), found.get(key, totals([], measures))
             if totals(ideal, measures) == seen:
                 continue
+            # Late rows move to a new job, and the expired ones stay behind.
+            is_moved = noun == "history" and self.is_new_job(key[0])
             state, rows = explain(seen, measures, [
+                *[("unchanged", stored.get(key, []))] * is_moved,
                 *((state, rows.get(key, [])) for state, rows in candidates if rows is not None),
                 *(("unchanged", rows) for rows in partly_followed(
                     old.get(key, []) if old and noun == "history" else [], stored.get(key, []),
@@ -214,6 +217,10 @@ class TableAudit:
                     f" {totals(ideal, measures)}")
             wanted[key] = rows
         summary.rows = [row for rows in wanted.values() for row in rows]
+
+    def is_new_job(self, job):
+        update = getattr(self.run.step, "update", self.run.step)
+        return getattr(update, "field", None) == "job" and update.value == job
 
     def is_in_doubt(self, job, start):
         """Whether a query of this bucket warns of possible repeats. That is no excuse for the

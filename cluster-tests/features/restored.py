@@ -96,18 +96,23 @@ def add_rows(outcome):
 
 def add_to_summary(outcome, live_rows, summary, old_summary):
     """A row that the summary counts already is not counted twice. If it has expired, it gets the
-    values that it lacks."""
+    values that it lacks. So does a late row in history, for the columns that come back."""
     def identity(row):
         return (row.id, row.job) if outcome.table.kind.duplicates == "add" else row.key
     stored = set(map(identity, live_rows))
     old_stored = set(map(identity, outcome.source.rows))
     old = {identity(row): row for row in (old_summary.rows if old_summary else ())}
-    rows = [row._replace(values=old[identity(row)].values | row.values)
-            if identity(row) in old and identity(row) not in stored else row
-            for row in summary.rows]
+    takes_late_rows = summary is outcome.table.history
+    back = {outcome.table.columns[name].lineage for name in outcome.new_columns}
+
+    def filled(row):
+        is_late = takes_late_rows and row.time < summary.frozen_until
+        return row._replace(values={
+            c: value for c, value in old[identity(row)].values.items()
+            if identity(row) not in stored or (is_late and c in back)} | row.values)
+    rows = [filled(row) if identity(row) in old else row for row in summary.rows]
     counted = set(map(identity, rows))
     frozen_until = max(summary.frozen_until, old_summary.frozen_until) if old_summary else NEVER
-    takes_late_rows = summary is outcome.table.history
     added = [old.get(identity(row), row) for row in outcome.added
              if identity(row) not in counted - stored
              and (identity(row) in old or row.time >= frozen_until or takes_late_rows)]
