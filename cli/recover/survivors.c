@@ -32,7 +32,8 @@ enum err_code survivors_call(struct cli *cli, size_t endpoint,
 /* A spare has no log and so no users. It can check no login, and only says who it is. */
 static Tidemark__V1__RecoverResponse *report_of_spare(const Tidemark__V1__Member *self)
 {
-    Tidemark__V1__RecoverResponse r = TIDEMARK__V1__RECOVER_RESPONSE__INIT;
+    Tidemark__V1__RecoverResponse r;
+    tidemark__v1__recover_response__init(&r);
     struct buf packed = {0};
     r.id = self->id;
     r.name = self->name;

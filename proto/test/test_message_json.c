@@ -207,7 +207,8 @@ static bool keeps_only_ranks(const ProtobufCMessageDescriptor *type,
 
 TEST(message_json, a_filter_applies_at_every_depth)
 {
-    Tidemark__V1__Finding f = TIDEMARK__V1__FINDING__INIT;
+    Tidemark__V1__Finding f;
+    tidemark__v1__finding__init(&f);
     Tidemark__V1__Finding *items[] = {&f, &f};
     Tidemark__V1__ClusterStatusResponse c = TIDEMARK__V1__CLUSTER_STATUS_RESPONSE__INIT;
     struct buf text = {0};

@@ -23,7 +23,8 @@ bool member_has_live_leader(const struct member *m)
 static void put_peer(const struct member *m, uint64_t id, struct buf *out)
 {
     struct member_name name = member_name_of(m, id);
-    Tidemark__V1__RecoverPeer peer = TIDEMARK__V1__RECOVER_PEER__INIT;
+    Tidemark__V1__RecoverPeer peer;
+    tidemark__v1__recover_peer__init(&peer);
     peer.id = id;
     peer.name = name.text;
     peer.member = configuration_find(&m->configuration, id) != NULL;
@@ -75,7 +76,8 @@ void member_succession_report(struct member *m, struct buf *out)
 {
     struct succession *f = &m->succession.file;
     struct member_status status = member_status(m);
-    Tidemark__V1__RecoverResponse r = TIDEMARK__V1__RECOVER_RESPONSE__INIT;
+    Tidemark__V1__RecoverResponse r;
+    tidemark__v1__recover_response__init(&r);
     r.id = status.directory_id;
     r.name = status.name;
     r.cluster_id = status.cluster_id;
