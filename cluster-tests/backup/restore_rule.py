@@ -123,6 +123,19 @@ class Identity(RuleCase):
         self.sql("TRUNCATE t", "ALTER TABLE t DROP a, ADD n int NOT NULL")
         self.refuses("23502", backup, 'column "n"')
 
+    def test_a_new_table_with_a_recorded_rewrite_needs_no_warning(self):
+        self.sql(*PAIRS)
+        backup = self.saved()
+        self.sql("DROP TABLE t", PAIRS[0], REWRITE)
+        self.assertEqual((self.restore(backup), self.warnings), ({"t": (False, 20, 0)}, []))
+
+    def test_a_default_that_went_with_its_sequence_is_reported(self):
+        self.sql("CREATE SEQUENCE q", "CREATE TABLE t (id int DEFAULT nextval('q'))")
+        backup = self.saved()
+        self.sql("DROP SEQUENCE q CASCADE")
+        self.restore(backup)
+        self.said('"id" of "t" took its default from sequence "q"')
+
 
 class Rows(RuleCase):
     def test_a_hypertable_without_a_key_gets_no_row_twice(self):
@@ -209,6 +222,9 @@ class Rows(RuleCase):
                  "INSERT INTO t VALUES (1, 'B', 'A'), (2, 'B', 'own')")
         self.assertEqual(self.restore(backup), {"t": (False, 18, 2)})
         self.said("1 old rows .* differing")
+        self.said('another cluster, so "t" and its columns are matched by name.* AS')
+        self.restore(backup.replace("TABLE t", "TABLE t AS copy"))
+        self.assertEqual(self.warnings, [])
 
     def test_a_dry_run_creates_no_database(self):
         self.sql(METERS, KEEP, fill("a"), VIEW, PURGE.format(2))
@@ -320,8 +336,11 @@ class Release(RuleCase):
 
     def test_its_checkpoints_and_backups_are_restored_or_refused(self):
         self.sql(METERS, KEEP, fill("a"), PURGE.format(2), "ALTER TABLE t RENAME TO m", *PAIRS,
-                 "CREATE TABLE u (LIKE t INCLUDING ALL)", "INSERT INTO u TABLE t")
+                 "CREATE TABLE u (LIKE t INCLUDING ALL)", "INSERT INTO u TABLE t",
+                 "CREATE TABLE n AS SELECT 1 AS a")
         backup = self.saved()
+        self.sql("DROP TABLE n", "CREATE TABLE n (a int)",
+                 "ALTER TABLE n ALTER a TYPE int USING a * 1000")
         self.sql(*SWAP, REWRITE, REWRITE.replace(" t ", " u "))
         self.cluster.run("--timeout=60s", "backup", f"{self.backups}/later")
         self.mistake("DROP TABLE m")
@@ -334,6 +353,8 @@ class Release(RuleCase):
         self.refuses("42804", backup, "may have been renamed")
         self.sql("TRUNCATE u", "DELETE FROM t WHERE id > 1", *SWAP, REWRITE.replace("z", "y"))
         self.assertEqual(self.restore(backup.replace("TABLE t", "TABLE u")), {"u": (False, 20, 0)})
+        self.said("matched by name")
+        self.restore(backup.replace("TABLE t", "TABLE n"))
         self.said("matched by name")
         self.restore(f"TABLE t FROM BACKUP '{self.backups}/later'")
         self.assertEqual(self.sql("SELECT a, b, count(*) FROM t GROUP BY 1, 2"), [("A", "B", 20)])

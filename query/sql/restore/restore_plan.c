@@ -280,6 +280,46 @@ static void tell_of_retention(struct restorer *r, const struct restore_item *ite
     }
 }
 
+/* Whether its fields seem to be younger than the table, because a rewrite has recorded no origin. */
+static bool has_lost_lineage(const struct table *t)
+{
+    return table_field_origin(t, table_field(t, table_column_index(0))) >> 32 >
+           table_relation_id(t);
+}
+
+/* A cluster that began as a copy of the source's may still have the very same definition. */
+static void tell_of_foreign_match(struct restorer *r, const struct table *old,
+                                  const struct table *live)
+{
+    if (old->id != live->id || old->index_created != live->index_created ||
+        old->version != live->version) {
+        RESTORE_WARN(r,
+                     "the backup is from another cluster, so \"%s\" and its columns are matched by "
+                     "name: if a name has another meaning there, use AS with an unused name",
+                     live->name);
+    }
+}
+
+static void tell_of_sequences(struct restorer *r, const struct field_map *map)
+{
+    for (struct stored_index i = {0}, k; i.in_storage < table_field_count(map->old);
+         i.in_storage++) {
+        struct table_field old = table_field(map->old, i);
+        const struct table *sequence =
+            old.declared->sequence_id != 0
+                ? catalog_relation(r->source.catalog, old.declared->sequence_id)
+                : NULL;
+        if (sequence != NULL && !restore_is_copy(r) &&
+            field_map_find(r, map->old, old, map->live, &k) &&
+            !declared_has_default(table_field(map->live, k).declared)) {
+            RESTORE_WARN(r,
+                         "column \"%s\" of \"%s\" took its default from sequence \"%s\", and has "
+                         "none now: set it again with ALTER TABLE",
+                         table_field(map->live, k).name, map->live->name, sequence->name);
+        }
+    }
+}
+
 static void tell_of_changes(struct restorer *r, const struct field_map *map,
                             const struct table *before)
 {
@@ -290,12 +330,13 @@ static void tell_of_changes(struct restorer *r, const struct field_map *map,
                      "old values of those rows",
                      before->name, count, count == 1 ? "" : "s");
     }
-    if (!map->is_traced && restore_is_same(r, map->old, before)) {
+    if (!map->is_traced && (restore_is_same(r, map->old, before) || has_lost_lineage(before))) {
         RESTORE_WARN(r,
                      "\"%s\" was rewritten before cluster version 6, so its columns are matched by "
                      "name: if USING has converted one, use AS",
                      before->name);
     }
+    tell_of_sequences(r, map);
     if (restore_keeps_longer(map->old, before)) {
         tell_of_default(r, map->old, before);
     }
@@ -386,6 +427,10 @@ static void plan_item(struct restorer *r, struct restore_item *item)
     }
     if (!sql_failed(c) && !table_is_history(live)) {
         tell_of_retention(r, item, live);
+        if (r->is_foreign && before != NULL &&
+            (table_is_base_table(live) || table_is_rollup(live))) {
+            tell_of_foreign_match(r, item->old, before);
+        }
     }
 }
 
