@@ -136,6 +136,19 @@ class Identity(RuleCase):
         self.restore(backup)
         self.said('"id" of "t" took its default from sequence "q"')
 
+    def test_values_that_no_longer_fit_are_refused_before_anything_changes(self):
+        self.sql(METERS.replace("w int", "w text"),
+                 "INSERT INTO t (ts, w, k) VALUES ('epoch', 'äöü', 'äöü')")
+        backup = self.saved()
+        fitting = METERS.replace("w int", "w varchar(3)").replace("k text", "k varchar(6)")
+        for state, old, new in (("22001", "(3)", "(2)"), ("22001", "(6)", "(2)"),
+                                ("23502", "v int", "v int NOT NULL"),
+                                ("23502", "g text", "g text NOT NULL")):
+            self.sql("DROP TABLE t", fitting.replace(old, new))
+            self.refuses(state, backup, "for its column")
+        self.sql("DROP TABLE t", fitting)
+        self.assertEqual(self.restore(backup), {"t": (False, 1, 0)})
+
 
 class Rows(RuleCase):
     def test_a_hypertable_without_a_key_gets_no_row_twice(self):

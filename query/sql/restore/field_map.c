@@ -120,6 +120,14 @@ static bool has_kept_values(const struct field_map *m, struct table_field old,
                              table_field_id(m->live, live) < m->old->column_id_next);
 }
 
+static bool is_stricter(struct table_field old, struct table_field live)
+{
+    uint32_t then = declared_characters_max(old.declared);
+    uint32_t now = declared_characters_max(live.declared);
+    return (live.not_null && !old.not_null) || live.size_max < old.size_max ||
+           (now > 0 && (then == 0 || now < then));
+}
+
 /* Returns why the live table cannot take the field, or NULL. */
 static const char *map_field(struct field_map *m, const struct restorer *r, struct table_field old)
 {
@@ -147,6 +155,7 @@ static const char *map_field(struct field_map *m, const struct restorer *r, stru
     if (is_converted(m, old, live)) {
         return "has converted values now";
     }
+    m->is_stricter |= is_stricter(old, live);
     *f = (struct mapped_field){live.place, old.type, live.type, 1, has_kept_values(m, old, live)};
     for (uint32_t i = m->old->precision; old.type == VALUE_TIMESTAMP && i < m->live->precision;
          i++) {

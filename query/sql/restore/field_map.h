@@ -28,8 +28,9 @@ struct field_map {
     struct mapped_field *columns; /* for each old column */
     struct mapped_field *tags;    /* for each old tag */
     size_t missing_count;
-    bool is_traced;  /* the lineage of the live fields reaches back to the old table */
-    bool is_foreign; /* as in the restorer */
+    bool is_stricter; /* a live field has a shorter limit or a new NOT NULL */
+    bool is_traced;   /* the lineage of the live fields reaches back to the old table */
+    bool is_foreign;  /* as in the restorer */
 };
 
 /* Fails with 42804 if the live table cannot take the old rows. Deinitialize it also then. */

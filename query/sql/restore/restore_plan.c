@@ -201,7 +201,7 @@ static void check_rows(struct restorer *r, const struct restore_item *item,
                        (later_kinds(r, &r->kept.uncovered, map->live) & 1U << KEPT_UPDATE) != 0);
     bool may_double = may_have_moved || (!has_key && (is_unsure || is_ordinary));
     struct restore_item trial = *item;
-    if ((required == NULL && emptied == NULL && !may_double) ||
+    if ((required == NULL && emptied == NULL && !may_double && !map->is_stricter) ||
         !restore_rows(&r->source, &trial, item->old, INT64_MAX)) {
         return;
     }

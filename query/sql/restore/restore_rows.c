@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes the rows that a live table lacks, with one transaction for each batch. */
+#include "base/utf8.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/row_writer_state.h"
 #include "sql/restore/row_matcher.h"
@@ -222,6 +223,65 @@ static void write_batch(struct restorer *r, void *copy)
     sql_transaction_release(x->transaction, v);
 }
 
+/* --- values that the write would refuse --- */
+
+static void check_value(struct sql_context *c, const struct table *t, struct stored_index i,
+                        bool is_null, struct bytes text)
+{
+    struct table_field f = table_field(t, i);
+    /* A binary tag is printed in hex. */
+    bool has_size = f.is_tag ? f.type == VALUE_STRING : value_is_long(f.type);
+    if (sql_failed(c)) {
+        return;
+    }
+    if (is_null && f.not_null) {
+        sql_fail(c, SQLSTATE_NOT_NULL_VIOLATION,
+                 "an old row of \"%s\" has no value for its column \"%s\"", t->name, f.name);
+        sql_hint(c, "Drop the column's NOT NULL, or use AS.");
+    } else if (has_size && (text.size > f.size_max ||
+                            utf8_exceeds(text, declared_characters_max(f.declared)))) {
+        sql_fail(c, SQLSTATE_STRING_DATA_RIGHT_TRUNCATION,
+                 "an old value of \"%s\" is too long for its column \"%s\"", t->name, f.name);
+        sql_hint(c, "Widen the column, or use AS.");
+    }
+}
+
+static void check_row(struct sql_context *c, const struct row_copy *k, size_t row)
+{
+    const struct rows *rows = &k->matcher.old.rows;
+    const struct field_map *map = &k->matcher.map;
+    for (size_t i = 0; i < rows->column_count; i++) {
+        const struct rows_column *column = &rows->columns[i];
+        bool is_null = row_is_null(column, row);
+        bool has_text = !is_null && value_is_long(column->type);
+        check_value(c, map->live, table_column_index(map->columns[i + 1].place), is_null,
+                    has_text ? rows_string(rows, column->words[row]) : (struct bytes){0});
+    }
+    struct cursor tags = cursor_of(buf_bytes(&k->tags));
+    for (size_t i = 0; tags.size > 0; i++) {
+        bool is_null = cursor_u8(&tags) == 0;
+        check_value(c, map->live, table_tag_index(map->live, map->tags[i].place), is_null,
+                    is_null ? (struct bytes){0} : cursor_blob(&tags));
+    }
+}
+
+static bool try_batch(struct restorer *r, struct row_copy *k)
+{
+    struct sql_context *c = r->x->context;
+    const struct row_matcher *m = &k->matcher;
+    bool checks = predict_batch(r, k) && m->map.is_stricter;
+    for (size_t i = 0; checks && i < m->old.run_count && !sql_failed(c); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        print_tags(c, k, restore_plan_view(r), row_batches_tags(&m->old, run));
+        for (size_t row = run->first; row < run->end; row++) {
+            if (m->verdicts.data[row] == ROW_MISSING) {
+                check_row(c, k, row);
+            }
+        }
+    }
+    return !sql_failed(c);
+}
+
 /* --- retries --- */
 
 /* Whether the refused row may be one whose key the table has, and which a lookup would skip. */
@@ -300,7 +360,7 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
     b->series_max = copy_pace_series_max(&r->pace, b->series_max);
     while (!b->is_done && restore_source_continue(s) &&
            (row_batches_next(b, &e) == ERR_OK || restore_source_fail(s, &e))) {
-        if (b->rows.count > 0 && (restore_is_planning(r) ? predict_batch : commit_batch)(r, &k)) {
+        if (b->rows.count > 0 && (restore_is_planning(r) ? try_batch : commit_batch)(r, &k)) {
             count_batch(r, &k);
             done += b->rows.count;
             restore_report_progress(r, item->name, "rows", done, total);
