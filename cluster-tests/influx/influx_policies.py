@@ -72,14 +72,56 @@ class Policies(unittest.TestCase):
         self.assertEqual([row[:2] + row[4:] for row in self.rows("own", "SHOW RETENTION POLICIES")],
                          [["autogen", "168h0m0s", True], ["daily", "1680000h0m0s", False]])
         self.assertIn("70000d", self.cluster.psql("SHOW CREATE TABLE own_daily.e"))
-        self.assertEqual(self.post("/query", q="ALTER RETENTION POLICY daily ON own DEFAULT")[0],
-                         400)
 
-    def test_a_new_default_leaves_the_old_policy_apart_or_is_refused(self):
-        new = "CREATE RETENTION POLICY fresh ON {} DURATION INF REPLICATION 1 DEFAULT"
+    def defaults(self, name: str) -> list[str]:
+        return [row[0] for row in self.rows(name, "SHOW RETENTION POLICIES") if row[4]]
+
+    def test_a_new_default_gets_what_names_no_policy(self):
         self.create("filled")
-        self.assertIn("without DEFAULT", self.post("/query", q=new.format("filled"))[1])
-        self.assertEqual(self.rows("filled", "SHOW RETENTION POLICIES")[0][0], "autogen")
+        new = "CREATE RETENTION POLICY fresh ON filled DURATION INF REPLICATION 1 DEFAULT"
+        self.assertIn("in the database filled_fresh", self.post("/query", q=new)[1])
+        self.rows("", new)
+        self.add_user("dan", "ALL ON DATABASE filled")
+        for at, path in enumerate(("/write", "/api/v2/write", "/api/v3/write_lp")):
+            self.assertEqual(self.post(path, f"e,h=b w=1 {at}", "dan", db="filled")[0], 204)
+        self.rows("filled", "SELECT w INTO k FROM autogen.e; SELECT sum(w) INTO autogen.k FROM e")
+        self.assertEqual(self.cluster.psql("SELECT w FROM filled_fresh.k"), "5")
+        self.assertEqual(self.cluster.psql("SELECT sum FROM filled.k"), "3")
+        for policy, total in ("autogen", 5), ("daily", 1200), ("fresh", 3):
+            self.rows("", f"ALTER RETENTION POLICY {policy} ON filled DEFAULT")
+            self.assertEqual(self.defaults("filled"), [policy])
+            self.assertEqual(self.rows("filled", "SELECT sum(w) FROM e"), [[0, total]])
+
+    def test_a_default_that_loses_its_database_falls_back(self):
+        for name, text in (("gone", "DROP DATABASE gone_daily CASCADE"),
+                           ("cut", "ALTER DATABASE cut_daily RESET policy_of")):
+            self.create(name)
+            self.rows("", f"ALTER RETENTION POLICY daily ON {name} DEFAULT")
+            self.cluster.psql(text)
+            self.write("e,h=b w=6 1", db=name)
+            self.assertIn("policy is ignored", self.warning)
+            self.assertEqual(self.rows(name, "SELECT w FROM e"), [[0, 5], [1, 6]])
+            self.rows("", f"CREATE RETENTION POLICY daily ON {name} DURATION INF")
+            self.assertEqual(self.defaults(name), ["autogen"])
+
+    def test_continuous_queries_run_between_policies(self):
+        self.create("apart")
+        create = ("CREATE CONTINUOUS QUERY q ON {} RESAMPLE FOR 1m BEGIN SELECT {} "
+                  "INTO :MEASUREMENT FROM autogen./e/ GROUP BY time(1s), * END")
+        self.replace_default("apart")
+        self.replace_default("both")
+        self.assertIn("overwrite its source",
+                      self.post("/query", q=create.format("both", "mean(w) AS w"))[1])
+        for name in "apart", "both":
+            self.rows(name, create.format(name, "mean(*)"))
+            for value in 3, 4:
+                self.write(f"e,h={value} w={value}", db=name, rp="autogen")
+                text = f"SELECT mean_w FROM p.e WHERE mean_w = {value}"
+                self.cluster.wait("a run", lambda name=name, text=text: self.rows(name, text))
+            self.rows(name, f"DROP CONTINUOUS QUERY q ON {name}")
+
+    def test_a_database_without_tables_holds_its_new_default(self):
+        new = "CREATE RETENTION POLICY fresh ON {} DURATION INF REPLICATION 1 DEFAULT"
         self.cluster.psql("CREATE DATABASE bare; ALTER DATABASE bare SET separate_policies = on")
         self.rows("bare", new.format("bare"))
         self.write("e w=2 0\ne w=4 1", db="bare", rp="autogen")
@@ -105,7 +147,7 @@ class Policies(unittest.TestCase):
             self.rows("added", f"SELECT {text} GROUP BY *")
         for text in ("w INTO p.e FROM autogen.e", "w::integer INTO p.e FROM autogen.e GROUP BY *",
                      "sum(w) AS w INTO p.e FROM autogen.e GROUP BY *",
-                     "w AS x INTO p.later FROM autogen.later"):
+                     "w AS x, x AS w INTO p.later FROM autogen.later"):
             self.assertIn("overwrite its source",
                           self.post("/query", db="added", q=f"SELECT {text}")[1], text)
         self.assertEqual(self.rows("added", "SELECT w, x, sum FROM e"),
@@ -116,14 +158,11 @@ class Policies(unittest.TestCase):
         self.rows(name, f"CREATE RETENTION POLICY p ON {name} DURATION INF REPLICATION 1 DEFAULT")
 
     def test_the_rows_of_a_former_default_are_protected_until_a_reset(self):
-        harmful = ("SELECT w INTO p.e FROM tmp GROUP BY *",
-                   "SELECT bottom(w, h, 1) AS w INTO e FROM tmp",
-                   "DELETE FROM p.e", "DROP SERIES FROM p./e/", "DELETE FROM autogen.tmp",
+        harmful = ("DELETE FROM p.e", "DROP SERIES FROM p./e/",
                    "ALTER RETENTION POLICY p ON {} DURATION 1h")
         for name, count in ("few", 0), ("unlisted", 10):
             self.replace_default(name, "e,h=a w=2 0\ne,g=b w=3 1" +
                                  "".join(f"\nd{i:059} w=1" for i in range(count)))
-            self.rows(name, "SELECT w * 2 AS w INTO tmp FROM autogen.e GROUP BY h")
             for text in harmful:
                 self.assertIn("RESET shared_tables",
                               self.post("/query", db=name, q=text.format(name))[1], text)
@@ -131,6 +170,23 @@ class Policies(unittest.TestCase):
             self.cluster.psql(f"ALTER DATABASE {name} RESET shared_tables")
             for text in harmful:
                 self.rows(name, text.format(name))
+
+    def test_rows_that_may_be_the_present_policys_are_not_protected(self):
+        for at, text in enumerate(("DROP MEASUREMENT e", "DELETE FROM e",
+                                   "CREATE RETENTION POLICY autogen ON {} DURATION INF DEFAULT")):
+            name = f"unsure{at}"
+            self.replace_default(name)
+            self.rows(name, text.format(name))
+            self.write("e,h=a w=3 0", db=name)
+            self.rows(name, "SELECT w * 2 AS w INTO e FROM e GROUP BY *")
+            self.assertEqual(self.rows(name, "SELECT w FROM e"), [[0, 6]])
+            self.rows("", f"ALTER RETENTION POLICY {self.defaults(name)[0]} ON {name} DURATION 1h")
+
+    def test_a_bucket_from_before_a_new_default_can_be_recomputed(self):
+        self.replace_default("again", "e w=2,sum=1 0\nx sum=1 0")
+        for target in "x", "e":
+            self.rows("again", f"SELECT sum(w) INTO {target} FROM autogen.e")
+            self.assertEqual(self.rows("again", f"SELECT sum FROM {target}"), [[0, 2]])
 
     def test_what_spares_the_rows_of_a_former_default_is_allowed(self):
         self.replace_default("spared")
@@ -222,6 +278,7 @@ class Policies(unittest.TestCase):
 
     def test_links_survive_an_export_and_a_dump_in_either_order(self):
         self.create("moved")
+        self.rows("", "ALTER RETENTION POLICY daily ON moved DEFAULT")
         names = ("moved_daily", "moved")
         dumps = [subprocess.check_output(["pg_dump", "--create", self.cluster.dsn(0, name)],
                                          text=True) for name in names]
@@ -230,11 +287,13 @@ class Policies(unittest.TestCase):
         self.assertIn('"moved_daily"', notes[1])
         self.rows("", "DROP DATABASE moved")
         self.cluster.psql("".join(dumps))
-        self.check_apart("moved")
+        self.check_apart("moved", rp="autogen")
+        self.assertEqual(self.defaults("moved"), ["daily"])
         self.rows("", "DROP DATABASE moved")
         for name in reversed(names):
             self.cluster.run("import", f"{self.cluster.folder}/{name}")
-        self.check_apart("moved")
+        self.check_apart("moved", rp="autogen")
+        self.assertEqual(self.defaults("moved"), ["daily"])
 
     def test_links_and_their_rights_survive_a_restart_and_a_backup(self):
         self.create("kept")

@@ -95,7 +95,7 @@ DROP VIEW IF EXISTS vw, vv CASCADE; CREATE VIEW vv AS SELECT 1 AS n; CREATE OR R
 DROP VIEW IF EXISTS vw, vv CASCADE; DROP TABLE IF EXISTS o, oc CASCADE; CREATE TABLE o (dev serial PRIMARY KEY, k text CHECK (k BETWEEN 'a' AND 'b')); CREATE INDEX ON o (lower(k) DESC) WHERE dev > 0; CREATE VIEW vv AS SELECT * FROM o NATURAL FULL JOIN (VALUES ('a')) x (k); ALTER TABLE o RENAME k TO v; ALTER TABLE o RENAME TO oc; TABLE vv; SHOW CREATE TABLE oc; SHOW CREATE SEQUENCE o_dev_seq; SELECT pg_get_constraintdef(oid), pg_get_expr(conbin, conrelid) FROM pg_constraint; SELECT pg_get_indexdef(indexrelid) FROM pg_index; DROP TABLE oc CASCADE
 SET ordinary_keys = on
 ALTER DATABASE plant SET ordinary_keys = on; DROP TABLE IF EXISTS o, oc CASCADE; CREATE TABLE o (ts timestamp, k text, PRIMARY KEY (ts, k)); ALTER DATABASE plant RESET ordinary_keys
-ALTER DATABASE plant POLICY week; ALTER DATABASE plant SET separate_policies = on; ALTER DATABASE plant SET policy_of = 'absent/daily'; ALTER DATABASE plant RESET ALL
+ALTER DATABASE plant POLICY week; ALTER DATABASE plant SET default_policy = 'daily'; ALTER DATABASE plant SET separate_policies = on; ALTER DATABASE plant SET policy_of = 'absent/daily'; ALTER DATABASE plant RESET ALL
 ALTER DATABASE plant SET TIME ZONE 'Asia/Kolkata'; ALTER DATABASE plant SET work_mem FROM CURRENT; SELECT unnest(setconfig) FROM pg_db_role_setting; ALTER DATABASE plant RESET ALL
 SET search_path = tenant_a, "public x"
 SET transaction_timeout = '1h'

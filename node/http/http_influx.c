@@ -14,6 +14,7 @@
 #include "node/http/influx_bucket.h"
 #include "rpc/http_pairs.h"
 #include "tsdb/access/access.h"
+#include "tsdb/catalog/policy_links.h"
 
 static const char json_type[] = "application/json";
 
@@ -247,7 +248,7 @@ void http_influx_list_buckets(struct http_request *r, struct bytes body, void *c
         }
         if (found >= offset && found - offset < limit) {
             buf_printf(&json, "%s", found > offset ? "," : "");
-            influx_bucket_put(&json, d->name, d->retention_ms);
+            influx_bucket_put(&json, d->name, policy_default(c, d)->retention_ms);
         }
         found++;
     }

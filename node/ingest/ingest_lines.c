@@ -9,6 +9,7 @@
 #include "node/access/line_rights.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/line_records.h"
+#include "proto/cluster_version.h"
 #include "proto/influx/line_protocol.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -184,24 +185,32 @@ static void answer(struct call *c, const struct ingest_report *report)
     call_fail(c, ERR_INVALID, text, NULL);
 }
 
-/* Routes the rows of a retention policy to the database that is linked to it. Without a link, they
- * share the default policy's tables. It then returns false, because a lagging node may not know the
- * link yet. */
+/* Routes the rows of a retention policy to the database that holds it. Those of an unknown policy
+ * share the default policy's tables. Returns false if a lagging node may not know a new link or a
+ * new default yet. */
 static bool route(struct ingest_request *r, const struct catalog *catalog)
 {
-    if (r->addressed.policy.size == 0) {
+    struct policy_link link = r->addressed;
+    if (link.parent.size == 0) {
         return true;
     }
-    const struct database *linked = policy_find_linked(catalog, r->addressed);
-    const struct database *d = catalog_find_database(catalog, r->addressed.parent);
-    bool is_known = d != NULL && bytes_equal(r->addressed.policy, bytes_str(database_policy(d)));
-    r->database = r->addressed.parent;
-    if (linked != NULL) {
-        r->database = bytes_str(linked->name);
-        is_known = true;
+    const struct database *d = catalog_find_database(catalog, link.parent);
+    bool may_change = false;
+    if (link.policy.size == 0 && d != NULL &&
+        catalog_cluster_version(catalog) >= CLUSTER_VERSION_6) {
+        const char *name = database_setting(d, POLICY_DEFAULT_SETTING);
+        link.policy = bytes_str(name != NULL ? name : "");
+        may_change = name != NULL || policy_is_separating(d);
     }
+    const struct database *holder = link.policy.size > 0 ? policy_find_linked(catalog, link) : NULL;
+    bool is_known = link.policy.size == 0 || holder != NULL ||
+                    (d != NULL && bytes_equal(link.policy, bytes_str(database_policy(d))));
+    if (!is_known && d != NULL && policy_resolve(catalog, d, link.policy) == NULL) {
+        holder = policy_default(catalog, d);
+    }
+    r->database = holder != NULL && holder != d ? bytes_str(holder->name) : link.parent;
     r->doubts = is_known ? 0 : write_reason_bit(WRITE_REASON_SHARED_POLICY);
-    return is_known;
+    return is_known && !may_change;
 }
 
 static enum err_code check_rights(const struct access *a, struct actor actor,
@@ -209,7 +218,7 @@ static enum err_code check_rights(const struct access *a, struct actor actor,
 {
     /* A permission error must not reveal to an unauthorized user which retention policies exist. */
     bool is_hidden =
-        r->addressed.policy.size > 0 && !access_may_see(a, actor, r->database, bytes_str(""));
+        r->addressed.parent.size > 0 && !access_may_see(a, actor, r->database, bytes_str(""));
     return line_rights_check(a, actor, is_hidden ? r->addressed.parent : r->database, r->text, e);
 }
 

@@ -10,6 +10,7 @@
 #include "influxql/influx_sharing.h"
 #include "proto/cluster_version.h"
 #include "proto/command.h"
+#include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "tsdb/catalog/policy_links.h"
@@ -89,6 +90,31 @@ static void alter_table(struct influx_plan *plan, const struct table *t, uint64_
     wire_put_uint(&body, PB_RETENTION_MS, retention_ms);
     wire_end(&body, mark);
     add_command(plan, COMMAND_ALTER_TABLE, &body);
+}
+
+/* A NULL 'value' resets the setting. */
+static void change_setting(struct influx_plan *plan, const struct database *d, const char *name,
+                           const char *value)
+{
+    if (value == NULL && database_setting(d, name) == NULL) {
+        return;
+    }
+    struct buf body = {0};
+    wire_put_str(&body, PB_DATABASE_SETTING_DATABASE, d->name);
+    wire_put_str(&body, PB_DATABASE_SETTING_NAME, name);
+    wire_put_str(&body, PB_DATABASE_SETTING_VALUE, value != NULL ? value : "");
+    wire_put_uint(&body, PB_DATABASE_SETTING_RESETS, value == NULL ? 1 : 0);
+    add_command(plan, COMMAND_DATABASE_SETTING, &body);
+}
+
+/* 'holder' is 'd', or is linked to it by the time that the command is applied. */
+static void choose_default(const struct catalog *c, const struct database *d,
+                           const struct database *holder, struct influx_plan *plan)
+{
+    change_setting(plan, d, POLICY_DEFAULT_SETTING, holder != d ? policy_held_by(holder) : NULL);
+    if (holder != policy_default(c, d)) {
+        memcpy(plan->default_database, holder->name, sizeof plan->default_database);
+    }
 }
 
 /* --- changes --- */
@@ -202,11 +228,12 @@ static enum err_code find_policy(const struct catalog *c, const struct database 
                                  struct err *e)
 {
     *out = policy_find_linked(c, link_of(q));
-    if (*out != NULL && q->is_default) {
-        return err_set(e, ERR_UNSUPPORTED,
-                       "the policy cannot become the default, because its rows are in the database "
-                       "\"%s\": name that database in writes and queries",
-                       (*out)->name);
+    if (*out != NULL && q->is_default && catalog_cluster_version(c) < CLUSTER_VERSION_6) {
+        return err_set(
+            e, ERR_UNSUPPORTED,
+            "the policy cannot become the default, because its rows are in the database "
+            "\"%s\": name that database in writes and queries, or run 'tidemark upgrade finalize'",
+            (*out)->name);
     }
     if (*out == NULL && strcmp(q->policy, database_policy(d)) == 0) {
         *out = d;
@@ -214,35 +241,43 @@ static enum err_code find_policy(const struct catalog *c, const struct database 
     return ERR_OK;
 }
 
-/* A database holds the rows of its default policy, and no command moves tables to another one. So
- * the old default can get a linked database only while it has no tables. */
-static enum err_code set_default_aside(const struct catalog *c, const struct database *d,
-                                       const struct influx_query *q, struct influx_plan *plan,
-                                       struct err *e)
+/* Gives one of the two policies a linked database, and plans nothing if it fails. While 'd' has no
+ * tables, that is the old policy, so that SQL finds the new rows under the name that clients use. */
+static enum err_code separate_default(const struct catalog *c, const struct database *d,
+                                      const struct influx_query *q, struct influx_plan *plan,
+                                      struct err *e)
 {
-    if (has_tables(c, d)) {
-        return err_set(
-            e, ERR_UNSUPPORTED,
-            "a new default policy would share the tables of %.40s: create it without DEFAULT and "
-            "name it in writes, or change the present one with ALTER RETENTION POLICY",
-            database_policy(d));
+    if (has_tables(c, d) || policy_default(c, d) != d) {
+        struct database linked = {.retention_ms = 0};
+        if (policy_name_database(link_of(q), &linked, e) != ERR_OK ||
+            link_policy(c, q, plan, e) != ERR_OK) {
+            return e->code;
+        }
+        choose_default(c, d, &linked, plan);
+        return ERR_OK;
     }
     struct influx_query old = *q;
     (void)snprintf(old.policy, sizeof old.policy, "%s", database_policy(d));
     old.duration_ms = d->retention_ms;
-    return policy_find_linked(c, link_of(&old)) != NULL ? ERR_OK : link_policy(c, &old, plan, e);
-}
-
-/* The rows of the new default go to the tables of the old one, which get the longer duration. */
-static enum err_code replace_default(const struct catalog *c, const struct database *d,
-                                     const struct influx_query *q, struct influx_plan *plan,
-                                     struct err *e)
-{
-    if (check_retention(c, q->duration_ms, e) != ERR_OK ||
-        (policy_is_separating(d) && set_default_aside(c, d, q, plan, e) != ERR_OK)) {
+    if (policy_find_linked(c, link_of(&old)) == NULL && link_policy(c, &old, plan, e) != ERR_OK) {
         return e->code;
     }
-    if (has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+    alter_database(plan, d, q);
+    choose_default(c, d, d, plan);
+    return ERR_OK;
+}
+
+#define SHARED_ROWS                                                                                \
+    "; both policies share these tables, so rows of the same series and time replace each other"
+
+/* The rows of the new default go to the tables of the old one, which get the longer duration. */
+static void rename_default(const struct catalog *c, const struct database *d,
+                           const struct influx_query *q, struct influx_plan *plan)
+{
+    if (policy_resolve(c, d, bytes_str(q->policy)) == d) {
+        /* The policy was the default before, so the stored rows may be its own. */
+        change_setting(plan, d, POLICY_SHARED_SETTING, NULL);
+    } else if (has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
         struct buf body = {0};
         influx_sharing_put(c, d, plan->now_ns, &body);
         add_command(plan, COMMAND_DATABASE_SETTING, &body);
@@ -255,10 +290,29 @@ static enum err_code replace_default(const struct catalog *c, const struct datab
         }
         plan->warning =
             extends ? "the rows of the former default policy get the longer duration too; tables "
-                      "with a retention of their own keep it"
-                    : "the policy applies to new tables; existing tables keep their retention";
+                      "with a retention of their own keep it" SHARED_ROWS
+                    : "the policy applies to new tables; existing tables keep their "
+                      "retention" SHARED_ROWS;
     }
     alter_database(plan, d, q);
+    choose_default(c, d, d, plan);
+}
+
+static enum err_code replace_default(const struct catalog *c, const struct database *d,
+                                     const struct influx_query *q, struct influx_plan *plan,
+                                     struct err *e)
+{
+    if (check_retention(c, q->duration_ms, e) != ERR_OK) {
+        return e->code;
+    }
+    if (policy_is_separating(d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+        enum err_code code = separate_default(c, d, q, plan, e);
+        /* Release 0.5.0 also accepts a default policy that cannot get a database. */
+        if (code == ERR_OK || policy_default(c, d) != d) {
+            return code;
+        }
+    }
+    rename_default(c, d, q, plan);
     return ERR_OK;
 }
 
@@ -270,19 +324,28 @@ static enum err_code create_policy(const struct catalog *c, const struct databas
     if (find_policy(c, d, q, &holder, e) != ERR_OK) {
         return e->code;
     }
+    if (holder != NULL && q->duration_ms != holder->retention_ms) {
+        return err_set(e, ERR_EXISTS,
+                       "retention policy already exists: use ALTER RETENTION POLICY");
+    }
     if (holder != NULL) {
-        return q->duration_ms == holder->retention_ms
-                   ? ERR_OK
-                   : err_set(e, ERR_EXISTS,
-                             "retention policy already exists: use ALTER RETENTION POLICY");
+        if (q->is_default) { /* an earlier attempt may have ended after the link */
+            choose_default(c, d, holder, plan);
+        }
+        return ERR_OK;
     }
     if (q->is_default) {
         return replace_default(c, d, q, plan, e);
     }
     if (policy_is_separating(d)) {
+        const char *chosen = database_setting(d, POLICY_DEFAULT_SETTING);
+        if (chosen != NULL && strcmp(chosen, q->policy) == 0) { /* left by a dropped policy */
+            choose_default(c, d, d, plan);
+        }
         return link_policy(c, q, plan, e);
     }
-    if (d->retention_ms > 0 && (q->duration_ms == 0 || q->duration_ms > d->retention_ms)) {
+    uint64_t default_ms = policy_default(c, d)->retention_ms;
+    if (default_ms > 0 && (q->duration_ms == 0 || q->duration_ms > default_ms)) {
         return err_set(e, ERR_INVALID,
                        "a database has one retention, and rows of this policy would expire with "
                        "the shorter default policy: " POLICY_ADVICE);
@@ -362,7 +425,10 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
         return err_set(e, ERR_NOT_FOUND,
                        "retention policy not found: %.100s; the default policy is %.100s, and "
                        "CREATE RETENTION POLICY ... DEFAULT replaces it; %s",
-                       q->policy, database_policy(parent), policy_advice(parent));
+                       q->policy, policy_held_by(policy_default(c, parent)), policy_advice(parent));
+    }
+    if (q->is_default) {
+        choose_default(c, parent, d, plan);
     }
     if (!q->has_duration) {
         return ERR_OK;
@@ -405,7 +471,7 @@ static enum err_code plan_for_existing(const struct catalog *c, const struct dat
 {
     switch (q->statement) {
     case INFLUX_CREATE_DATABASE:
-        if (q->has_duration && q->duration_ms != d->retention_ms) {
+        if (q->has_duration && q->duration_ms != policy_default(c, d)->retention_ms) {
             plan->warning =
                 "the database exists and keeps its retention; use ALTER RETENTION POLICY";
         }

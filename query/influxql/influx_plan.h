@@ -5,7 +5,8 @@
  * A database has one retention, which InfluxDB's clients see as its default retention policy.
  *
  *   CREATE DATABASE ... WITH DURATION    sets it, unless the database exists
- *   CREATE RETENTION POLICY ... DEFAULT  replaces it for new tables; stored rows stay
+ *   CREATE RETENTION POLICY ... DEFAULT  replaces it for new tables; stored rows stay. With
+ *                                        separate_policies, one of the two policies is linked.
  *   ALTER RETENTION POLICY ... DURATION  changes it, and every table that has it
  *   CREATE RETENTION POLICY              links a database, with separate_policies
  *                                        (tsdb/catalog/policy_links.h). Otherwise it has no effect,
@@ -27,6 +28,7 @@ struct influx_plan {
     int64_t now_ns;      /* since 1970; the caller sets it */
     struct buf commands; /* encoded as in a log entry (proto/command.h), to be proposed in order */
     const char *warning; /* static text for the client, or NULL */
+    char default_database[LIMIT_SCHEMA_NAME_SIZE_MAX + 1]; /* set if the default moves there */
 };
 
 /* Appends the statement's commands to the plan. A SHOW statement is only checked. All errors are

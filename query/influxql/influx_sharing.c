@@ -30,7 +30,7 @@ struct influx_sharing influx_sharing_of(const struct database *d)
     uint64_t until_ms = 0;
     if (!digits_read(take_item(&s.tables), INT64_MAX / MILLISECOND_NS, &until_ms) ||
         !digits_read(take_item(&s.tables), INT64_MAX, &s.retention_ms)) {
-        return (struct influx_sharing){.until_ns = INT64_MAX, .tables = bytes_str("*")};
+        return (struct influx_sharing){0};
     }
     s.until_ns = (int64_t)until_ms * MILLISECOND_NS;
     return s;
@@ -40,7 +40,7 @@ bool influx_sharing_covers(struct influx_sharing s, const struct table *t)
 {
     while (s.tables.size > 0) {
         struct bytes name = take_item(&s.tables);
-        if (bytes_equal(name, bytes_str("*")) || bytes_equal(name, bytes_str(t->name))) {
+        if (bytes_equal(name, bytes_str(t->name))) {
             return table_traits(t)->replaces_duplicates;
         }
     }
@@ -61,15 +61,27 @@ void influx_sharing_put(const struct catalog *c, const struct database *d, int64
     size_t start = request->size;
     const struct table *t = NULL;
     for (size_t at = 0; (t = catalog_next(c, TABLES_LISTED, d->name, &at)) != NULL;) {
-        if (!table_traits(t)->replaces_duplicates) {
-            continue;
-        }
-        buf_printf(request, "/%s", t->name);
-        if (request->size - start > NAMES_SIZE_MAX || strchr(t->name, '/') != NULL) {
-            request->size = start;
-            buf_printf(request, "/*");
-            break;
+        if (table_traits(t)->replaces_duplicates && strchr(t->name, '/') == NULL &&
+            request->size - start + strlen(t->name) < NAMES_SIZE_MAX) {
+            buf_printf(request, "/%s", t->name);
         }
     }
     wire_end(request, mark);
+}
+
+void influx_sharing_print(struct influx_sharing s, const char *const *omitted, size_t count,
+                          struct buf *out)
+{
+    buf_printf(out, "%" PRId64 "/%" PRIu64, s.until_ns / MILLISECOND_NS, s.retention_ms);
+    while (s.tables.size > 0) {
+        struct bytes name = take_item(&s.tables);
+        bool stays = true;
+        for (size_t i = 0; i < count; i++) {
+            stays &= !bytes_equal(name, bytes_str(omitted[i]));
+        }
+        if (stays) {
+            buf_put_u8(out, '/');
+            buf_put_bytes(out, name);
+        }
+    }
 }

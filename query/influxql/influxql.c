@@ -39,6 +39,7 @@ struct request {
     struct sql_list changes; /* texts of the SQL statements that perform it */
     struct write_losses losses;
     struct influxql_written written; /* by SELECT INTO */
+    uint32_t delete_count;           /* the measurements that 'changes' deletes from */
     char warning[MESSAGE_SIZE];
 };
 
@@ -153,7 +154,7 @@ static void run_with_view(struct sql_execution *x, void *request)
     } else if (r->statement->kind == INFLUXQL_SELECT) {
         run_select(&run, &r->answer);
     } else if (influxql_deletes(r->statement->kind)) {
-        influxql_plan_deletes(&run, &r->arena, &r->changes);
+        r->delete_count = influxql_plan_deletes(&run, &r->arena, &r->changes);
     } else if (r->statement->kind != INFLUXQL_MANAGEMENT) {
         influxql_show(&run, &r->answer);
     }
@@ -191,7 +192,7 @@ static bool run_changes(struct request *r, struct sql_error *error)
         r->may_have_changed |= ok;
         if (!ok && i > 0) {
             (void)snprintf(r->warning, sizeof r->warning,
-                           "the rows of %u of %u measurements were deleted", i, r->changes.count);
+                           "the rows of %u of %u measurements were deleted", i, r->delete_count);
         }
     }
     if (ok && write_losses_any(&r->losses)) {
@@ -211,14 +212,14 @@ static bool run_management(struct request *r, struct sql_error *error)
     /* With a session, the node has already caught up for this statement, so the local catalog is
      * enough. */
     bool stale = call->session != NULL || r->only_lists_databases;
-    struct influxql_outcome outcome = {.warning = NULL};
+    struct influxql_outcome outcome = {.has_proposed = false};
     struct err e;
     enum err_code code = influx_plan_changes(q)
                              ? influxql_manage(call->backend, q, &outcome, &e)
                              : influxql_list(call->backend, q, stale, &r->answer, &e);
     r->may_have_changed |= outcome.has_proposed;
-    if (outcome.warning != NULL) {
-        (void)snprintf(r->warning, sizeof r->warning, "%s", outcome.warning);
+    if (outcome.warning[0] != '\0') {
+        add_warning(r, outcome.warning);
     }
     if (code == ERR_OK) {
         return true;

@@ -39,7 +39,7 @@ struct influx_query;
 struct influxql_outcome {
     /* A command was proposed, so the state may have changed even if the statement failed. */
     bool has_proposed;
-    const char *warning; /* static text for the client, or NULL */
+    char warning[2 * ERR_TEXT_SIZE]; /* for the client; may be empty */
 };
 
 /* ERR_PERMISSION, ERR_INVALID: the call's user or sender may not run the statement. */
@@ -60,7 +60,8 @@ struct influxql_run;
 MUST_CHECK enum err_code influxql_list(const struct sql_backend *b, const struct influx_query *q,
                                        bool stale, struct influxql_answer *answer, struct err *e);
 void influxql_show(struct influxql_run *run, struct influxql_answer *answer);
-/* Appends a SQL statement for each table that the running statement deletes from. */
-void influxql_plan_deletes(struct influxql_run *run, struct sql_arena *a, struct sql_list *out);
+/* Appends a SQL statement for each table that the running statement deletes from, and returns
+ * their number. One more statement may follow, which updates shared_tables. */
+uint32_t influxql_plan_deletes(struct influxql_run *run, struct sql_arena *a, struct sql_list *out);
 
 #endif

@@ -157,27 +157,29 @@ static const char *policy_of(const struct influxql_run *run, const struct influx
                              const struct database *d)
 {
     const char *policy = source->policy != NULL ? source->policy : run->policy;
-    return policy != NULL && policy[0] != '\0' ? policy : database_policy(d);
+    return policy != NULL && policy[0] != '\0' ? policy : policy_held_by(d);
 }
 
-/* Returns a source that is the target's table under another policy's name, or NULL. InfluxDB keeps the
+/* Returns a source that the result would overwrite under another policy's name, or NULL. InfluxDB keeps the
  * two apart, so the statement does not mean to replace its source. 'd' holds the target. */
 static const char *find_shared_table(struct influxql_run *run, struct sql_list sources,
-                                     const struct influxql_source *target, const struct database *d)
+                                     const struct influxql_plan *plan, const struct database *d)
 {
+    const struct influxql_source *target = plan->statement->target;
     const char *shared = NULL;
     for (uint32_t i = 0; shared == NULL && i < sources.count && sql_continue(run->context); i++) {
         const struct influxql_source *source = sources.items[i];
         struct sql_list found = {0};
         if (source->subquery != NULL) {
-            shared = find_shared_table(run, source->subquery->sources, target, d);
+            shared = find_shared_table(run, source->subquery->sources, plan, d);
         } else if (strcmp(policy_of(run, source, d), policy_of(run, target, d)) != 0) {
             influxql_find_measurements(run, source, ACCESS_SELECT, &found);
         }
         for (uint32_t k = 0; k < found.count; k++) {
             const struct influxql_measurement *m = found.items[k];
             if (strcmp(m->table->database, d->name) == 0 &&
-                (target->name == NULL || strcmp(target->name, m->name) == 0)) {
+                (target->name == NULL || strcmp(target->name, m->name) == 0) &&
+                influxql_overwrites(plan, m)) {
                 return m->name;
             }
         }
@@ -185,8 +187,7 @@ static const char *find_shared_table(struct influxql_run *run, struct sql_list s
     return shared;
 }
 
-static const char *find_database(struct influxql_run *run, const struct influxql_plan *plan,
-                                 const char **shared)
+const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan)
 {
     struct sql_context *c = run->context;
     const struct influxql_source *target = plan->statement->target;
@@ -203,19 +204,15 @@ static const char *find_database(struct influxql_run *run, const struct influxql
     for (uint32_t i = 0; target->name == NULL && i < plan->sources.count; i++) {
         (void)sql_need_rights(c, ACCESS_INSERT, d->name, sql_name_at(plan->sources, i));
     }
-    *shared = find_shared_table(run, plan->statement->sources, target, d);
-    return sql_failed(c) ? NULL : d->name;
-}
-
-const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan)
-{
-    const char *shared = NULL;
-    const char *database = find_database(run, plan, &shared);
-    if (database != NULL && shared != NULL) {
-        influxql_fail_shared(run, shared);
-        return NULL;
+    const char *shared = find_shared_table(run, plan->statement->sources, plan, d);
+    if (shared != NULL) {
+        sql_fail(
+            c, SQLSTATE_FEATURE_NOT_SUPPORTED,
+            "the result would overwrite its source, because both policies share the table %.60s; "
+            "write into another measurement",
+            shared);
     }
-    return database;
+    return sql_failed(c) ? NULL : d->name;
 }
 
 const char *influxql_into_name(const struct influxql_plan *plan, const char *source)
@@ -237,18 +234,12 @@ void influxql_into_store(const struct influxql_select *s, const char *database,
 void influxql_into_run(struct influxql_run *run, struct influxql_written *sum)
 {
     const struct influxql_plan *plan = influxql_plan_make(run, run->statement);
-    const char *shared = NULL;
-    const char *database = plan != NULL ? find_database(run, plan, &shared) : NULL;
+    const char *database = plan != NULL ? influxql_into_database(run, plan) : NULL;
     if (database == NULL) {
         return;
     }
     struct influxql_select s = {
         .run = run, .plan = plan, .range = plan->filter.range, .tags = plan->tags};
-    const bool *is_tag = find_tags(run->arena, plan);
-    for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
-        s.source = sql_name_at(plan->sources, i);
-        influxql_refuse_overwrite(&s, database, is_tag, shared != NULL);
-    }
     for (uint32_t i = 0; i < plan->sources.count && sql_continue(run->context); i++) {
         s.source = sql_name_at(plan->sources, i);
         influxql_into_store(&s, database, sum);

@@ -7,7 +7,8 @@
 #include "influxql/influxql_hooks.h"
 #include "influxql/influxql_select.h"
 
-/* Returns the database that gets the rows. Fails and returns NULL if it or a right is missing. */
+/* Returns the database that gets the rows. Fails and returns NULL if it or a right is missing, or
+ * if the result would overwrite its source under the name of another policy. */
 const char *influxql_into_database(struct influxql_run *run, const struct influxql_plan *plan);
 /* The measurement that gets the result for the measurement 'source'. */
 const char *influxql_into_name(const struct influxql_plan *plan, const char *source);
@@ -19,12 +20,7 @@ void influxql_into_run(struct influxql_run *run, struct influxql_written *sum);
 
 /* --- influxql_overwrite.c --- */
 
-/* Fails if the result would change a value of a former default policy (influx_sharing.h). 'is_tag'
- * says which of its columns become tags.
- * With 'shares_source', all values of the target count as another policy's. */
-void influxql_refuse_overwrite(const struct influxql_select *s, const char *database,
-                               const bool *is_tag, bool shares_source);
-/* Fails because 'table' is both source and target, under the names of two policies. */
-void influxql_fail_shared(struct influxql_run *run, const char *table);
+/* Whether storing the result in its source 'm' would change a field that the plan selects. */
+bool influxql_overwrites(const struct influxql_plan *plan, const struct influxql_measurement *m);
 
 #endif

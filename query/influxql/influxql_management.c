@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs the statements on databases and retention policies. They use a backend, and no session. */
+#include <stdio.h>
+
 #include "influxql/influx_plan.h"
 #include "influxql/influxql.h"
 #include "influxql/influxql_answer.h"
@@ -119,7 +121,14 @@ enum err_code influxql_manage(const struct sql_backend *b, const struct influx_q
     if (out->has_proposed || code == ERR_PERMISSION) {
         audit(b, q, code != ERR_PERMISSION);
     }
-    out->warning = code == ERR_OK ? p.plan.warning : NULL;
+    const char *warning = p.plan.warning != NULL ? p.plan.warning : "";
+    if (code == ERR_OK && p.plan.default_database[0] != '\0') {
+        (void)snprintf(out->warning, sizeof out->warning,
+                       "SQL finds the rows of the new default policy in the database %s%s%s",
+                       p.plan.default_database, warning[0] != '\0' ? "; " : "", warning);
+    } else if (code == ERR_OK) {
+        (void)snprintf(out->warning, sizeof out->warning, "%s", warning);
+    }
     deinit_planned(&p);
     return code;
 }
@@ -173,13 +182,11 @@ static void list_policies(const struct catalog *c, struct bytes database,
 {
     const struct database *d = catalog_find_database(c, database);
     CHECK(d != NULL);
+    const struct database *chosen = policy_default(c, d);
     begin_list(answer, NULL, true);
-    list_policy(answer, bytes_str(database_policy(d)), d->retention_ms, true);
+    list_policy(answer, bytes_str(database_policy(d)), d->retention_ms, d == chosen);
     for (size_t place = 0; (d = policy_next_linked(c, database, &place)) != NULL;) {
-        struct policy_link link;
-        bool is_linked = policy_link_of(d, &link);
-        CHECK(is_linked);
-        list_policy(answer, link.policy, d->retention_ms, false);
+        list_policy(answer, bytes_str(policy_held_by(d)), d->retention_ms, d == chosen);
     }
 }
 

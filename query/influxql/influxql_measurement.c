@@ -300,7 +300,8 @@ static const struct database *find_policy(struct influxql_run *run, const struct
         sql_fail(run->context, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "retention policy not found: %.100s; the default policy is %.60s, and ALTER "
                  "DATABASE ... POLICY renames it; %s",
-                 policy, database_policy(d), policy_advice(d));
+                 policy, policy_held_by(policy_default(run->context->catalog, d)),
+                 policy_advice(d));
     }
     return holder;
 }
@@ -314,8 +315,11 @@ void influxql_find_measurements(struct influxql_run *run, const struct influxql_
     if (d == NULL || sql_failed(run->context)) {
         return;
     }
+    if (holder == NULL && run->statement->kind == INFLUXQL_SELECT) {
+        holder = policy_default(run->context->catalog, d);
+    }
     add_measurements(run, source, holder != NULL ? holder->name : d->name, rights, out);
-    if (holder == NULL && run->statement->kind != INFLUXQL_SELECT) {
+    if (holder == NULL) {
         const struct catalog *catalog = run->context->catalog;
         for (size_t place = 0;
              (holder = policy_next_linked(catalog, bytes_str(d->name), &place)) != NULL;) {
@@ -354,5 +358,5 @@ const struct database *influxql_find_target(struct influxql_run *run,
                  target->policy, database_policy(d), policy_advice(d));
         return NULL;
     }
-    return holder != NULL ? holder : d;
+    return holder != NULL ? holder : policy_default(run->context->catalog, d);
 }

@@ -15,7 +15,8 @@
 const char *policy_setting_named(struct bytes name)
 {
     static const char *const names[] = {POLICY_SEPARATE_SETTING, POLICY_LINK_SETTING,
-                                        POLICY_FORMER_SETTING, POLICY_SHARED_SETTING};
+                                        POLICY_FORMER_SETTING, POLICY_SHARED_SETTING,
+                                        POLICY_DEFAULT_SETTING};
     for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (ascii_is_word(name, names[i])) {
             return names[i];
@@ -108,6 +109,19 @@ const struct database *policy_resolve(const struct catalog *c, const struct data
         return linked;
     }
     return bytes_equal(policy, bytes_str(database_policy(d))) || is_former(d, policy) ? d : NULL;
+}
+
+const struct database *policy_default(const struct catalog *c, const struct database *d)
+{
+    const char *name = database_setting(d, POLICY_DEFAULT_SETTING);
+    const struct database *holder = name != NULL ? policy_resolve(c, d, bytes_str(name)) : NULL;
+    return holder != NULL ? holder : d;
+}
+
+const char *policy_held_by(const struct database *d)
+{
+    struct policy_link link; /* its policy ends where the setting's string does */
+    return policy_link_of(d, &link) ? (const char *)link.policy.data : database_policy(d);
 }
 
 /* --- changes --- */

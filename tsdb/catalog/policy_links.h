@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* InfluxDB's retention policies, as links between databases. Needs cluster version 5.
  *
- * A database holds the rows of its default policy. The rows of another policy are in a linked
- * database, whose parent is the first one. Four settings (database.h) hold this state, so whatever
+ * A database holds the rows of one policy. The rows of another policy are in a linked
+ * database, whose parent is the first one. Five settings (database.h) hold this state, so whatever
  * copies the settings of a database copies its links:
  *
  *   separate_policies = on      CREATE RETENTION POLICY links a database to this one
  *   policy_of = plant/daily     this database holds the policy "daily" of "plant"
- *   former_policies = a/b       earlier names of this database's default policy
+ *   former_policies = a/b       earlier names of this database's own policy
+ *   default_policy = daily      this linked policy is the default (cluster version 6)
  *   shared_tables = ...         the tables that have rows of a former default policy
  *
  * A policy has at most one linked database, and a linked database is no parent. The parent may be
@@ -20,6 +21,7 @@
 #define POLICY_SEPARATE_SETTING "separate_policies"
 #define POLICY_LINK_SETTING "policy_of"
 #define POLICY_FORMER_SETTING "former_policies"
+#define POLICY_DEFAULT_SETTING "default_policy"
 #define POLICY_SHARED_SETTING "shared_tables"
 
 /* Completes a warning or refusal about policies that share tables. */
@@ -54,6 +56,11 @@ const struct database *policy_find_linked(const struct catalog *c, struct policy
  * dump calls the default policy "autogen". */
 const struct database *policy_resolve(const struct catalog *c, const struct database *d,
                                       struct bytes policy);
+/* Returns the database that InfluxDB's clients reach if they name 'd' and no policy. That is 'd'
+ * itself, unless its default_policy has a linked database. */
+const struct database *policy_default(const struct catalog *c, const struct database *d);
+/* The name of the policy whose rows 'd' holds. */
+const char *policy_held_by(const struct database *d);
 
 /* --- changes --- */
 

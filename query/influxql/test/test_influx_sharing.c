@@ -24,11 +24,10 @@ TEST(influx_sharing, the_longest_former_retention_stays)
     catalog_unref(c);
 }
 
-TEST(influx_sharing, a_malformed_setting_protects_all_rows)
+TEST(influx_sharing, a_malformed_setting_protects_nothing)
 {
     static const char settings[] = "shared_tables\0m";
     struct database d = {.settings_size = sizeof settings};
     memcpy(d.settings, settings, sizeof settings);
-    EXPECT_INT(influx_sharing_of(&d).until_ns, INT64_MAX);
-    EXPECT(bytes_equal(influx_sharing_of(&d).tables, bytes_str("*")));
+    EXPECT_UINT(influx_sharing_of(&d).tables.size, 0);
 }

@@ -355,7 +355,9 @@ static bool check_catalog_setting(struct sql_execution *x, const struct sql_assi
         return true;
     }
     uint32_t version =
-        strcmp(a->name, POLICY_SHARED_SETTING) == 0 ? CLUSTER_VERSION_6 : CLUSTER_VERSION_5;
+        strcmp(a->name, POLICY_SHARED_SETTING) == 0 || strcmp(a->name, POLICY_DEFAULT_SETTING) == 0
+            ? CLUSTER_VERSION_6
+            : CLUSTER_VERSION_5;
     if (catalog_cluster_version(c->catalog) < version) {
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s needs cluster version %u",
                  a->name, version);
