@@ -304,6 +304,19 @@ static bool takes_any(const struct retire_search *s, const struct version *v, co
            (s->is_extra && (t->is_store || series_set_ended(t->series) != NULL));
 }
 
+/* INT64_MIN: no part has rows of it. */
+static int64_t newest_time_of(const struct version *v, uint64_t table_id)
+{
+    int64_t newest = INT64_MIN;
+    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
+        for (size_t j = 0; j < v->parts->counts[i]; j++) {
+            const struct extent *x = extents_find(part_extents(v->parts->items[i][j]), table_id);
+            newest = x != NULL && x->time_last > newest ? x->time_last : newest;
+        }
+    }
+    return newest;
+}
+
 /* Returns the time before which the rows of an ended series lie; INT64_MIN: none retires. */
 static int64_t cutoff_of(const struct retire_search *s, const struct tsdb *db,
                          const struct version *v, const struct table *t)
@@ -320,11 +333,13 @@ static int64_t cutoff_of(const struct retire_search *s, const struct tsdb *db,
     if (s->near_limit_ms.last - s->near_limit_ms.first >= after_ms) {
         return rollup_time_at(t, s->near_limit_ms.last - after_ms);
     }
-    int64_t newest = INT64_MIN;
-    for (unsigned i = 0; i < HASH_VGROUP_COUNT; i++) {
-        for (size_t j = 0; j < v->parts->counts[i]; j++) {
-            const struct extent *x = extents_find(part_extents(v->parts->items[i][j]), t->id);
-            newest = x != NULL && x->time_last > newest ? x->time_last : newest;
+    int64_t newest = newest_time_of(v, t->id);
+    /* RESTORE creates series for their buckets before the table has a row. */
+    for (size_t i = 0; s->is_near_limit && newest == INT64_MIN && i < rollups_count(v->rollups);
+         i++) {
+        const struct rollup_state *view = v->rollups->items[i];
+        if (view->source_id == t->id) {
+            newest = newest_time_of(v, catalog_table_of_id(v->catalog, view->id)->store->id);
         }
     }
     int64_t now_ms = (int64_t)(tsdb_commit_time_us(db) / 1000);
