@@ -83,8 +83,10 @@ class Identity(RuleCase):
         self.mistake("TRUNCATE t")
         self.sql("INSERT INTO t VALUES (99)", "ALTER TABLE t RENAME TO u")
         self.mistake("DROP TABLE u")
-        self.assertEqual(self.restore(), {"t": (True, 20, 0)})
+        self.fails("55000", "RESTORE TABLE t", 'renamed to "u" and dropped')
+        self.assertEqual(self.restore("TABLE t AS copy"), {"copy": (True, 20, 0)})
         self.said('a later change needs FROM CHECKPOINT.*"u"')
+        self.assertEqual(self.restore("TABLE u"), {"u": (True, 1, 0)})
 
     def test_columns_are_followed_through_renames_and_rewrites(self):
         self.sql(*PAIRS, "CREATE VIEW v AS SELECT DISTINCT a FROM t", "CREATE INDEX i ON t (a)")

@@ -188,6 +188,29 @@ static void warn_of_uncovered(const struct account *a)
     kept_causes_deinit(&later);
 }
 
+/* Either change may be meant, and a second run would choose the later one. */
+static bool check_last_name(const struct account *a)
+{
+    const struct restorer *r = a->r;
+    for (const struct kept_checkpoint *k = &r->kept.items[r->kept.count - 1]; k > a->chosen; k--) {
+        for (size_t i = 0; i < k->causes.count; i++) {
+            const struct kept_cause *c = &k->causes.items[i];
+            if (c->kind == KEPT_DROP && concerns(a, c) && !restore_names_object(r, c)) {
+                sql_fail(r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                         "cannot tell which change to undo, because \"%s\" was later renamed to "
+                         "\"%.63s\" and dropped",
+                         r->tree->name.name, c->name);
+                sql_hint(r->x->context,
+                         "Restore it by its last name. For the earlier state, use AS or FROM "
+                         "CHECKPOINT %" PRIu64 ".",
+                         a->chosen->index);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 static void warn_of_later_checkpoints(const struct account *a)
 {
     size_t count = 0;
@@ -267,6 +290,9 @@ void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *
     const struct table *old =
         restore_is_of_database(r) ? NULL : restore_find_named(r, r->source.catalog);
     a.dropped = old != NULL && restore_find_heir(r, old) == NULL ? old : NULL;
+    if (r->relation_id == 0 && !restore_is_copy(r) && !check_last_name(&a)) {
+        return;
+    }
     tell_undone(&a);
     warn_of_uncovered(&a);
     warn_of_later_checkpoints(&a);

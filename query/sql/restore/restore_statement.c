@@ -240,7 +240,7 @@ static void run_restore(struct sql_execution *x)
         r.old_arena = &arena;
         r.reported_ms = x->backend->monotonic_ms(x->backend->self);
         restore_describe_choice(&r);
-        if (restore_list_items(&r)) {
+        if (!sql_failed(x->context) && restore_list_items(&r)) {
             (r.tree->is_dry_run ? run_dry : run_locked)(&r);
         }
         report(&r);
