@@ -206,6 +206,9 @@ class TableAudit:
                 continue
             # A bucket may catch up with the stored rows, if it loses no other row by that.
             is_wrong = rows != stored.get(key) or {r.id for r in ideal} - {r.id for r in rows}
+            if "AddColumn" in self.run.facts and noun == "history":  # late rows get the default
+                is_wrong = is_wrong and ({r.id for r in rows} != {r.id for r in ideal} or any(
+                    row not in ideal + stored.get(key, []) for row in rows))
             if is_wrong and not self.is_left_by_restore(noun, state, key, before, sources):
                 was_frozen = earlier[0] and key[1] < earlier[0].frozen_until
                 self.judge(noun, key[1] < summary.frozen_until, state, [

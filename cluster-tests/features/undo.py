@@ -369,8 +369,9 @@ class Judge:
         run = self.run
         run.db.rules = self.source.rules | run.db.rules
         if self.source.levels or run.db.levels:
-            run.told([run.name], "keeps its present one|get their history back")
-        if self.source.levels and not run.db.levels:
+            run.told([run.name], "keeps its present one")
+            run.told(words=f"get their history back.* ALTER DATABASE {run.name} KEEP")
+        if self.source.levels and not run.db.levels and not self.live.tables:
             run.db.levels = self.source.levels
         for entry in reversed(run.journal[:self.position + 1] if not self.statement.label else []):
             if not isinstance(entry.step, Drop):
