@@ -49,7 +49,7 @@ static bool demands_login(void *context)
 
 static const struct request_guard *script_init(struct script *s, enum guard_verdict admit)
 {
-    *s = (struct script){.guard = {on_admit, on_permit, on_review, demands_login, s, NULL},
+    *s = (struct script){.guard = {on_admit, on_permit, on_review, demands_login, s, NULL, NULL},
                          .admit = admit};
     return &s->guard;
 }

@@ -22,7 +22,7 @@
 
 /* Flags for the kinds of scan column that an expression reads. Columns of other nodes are
  * ignored. */
-enum sql_reads {
+enum {
     SQL_READS_TAG = 1,
     SQL_READS_TIME = 2,
     SQL_READS_VALUE = 4, /* a column other than the time and the tags, or a volatile function */
