@@ -100,7 +100,7 @@ class FirstStart(unittest.TestCase):
         summary = self.shell("tidemark --help")
         self.assertLess(len(summary.splitlines()), 24)
         self.assertLessEqual(max(map(len, summary.splitlines())), 80)
-        commands = re.findall(r"\n  ([a-z ]+?)  ", summary)
+        commands = ", ".join(re.findall(r"\n  ([a-z, ]+?)  ", summary)).split(", ")
         self.assertIn("cluster init", commands)
         for command in commands:
             self.assertIn(command, self.shell(f"tidemark help {command}"))
