@@ -128,7 +128,7 @@ PARTS = [
     Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
          ["scripts/build-go-peers duckdb prometheus otel-sender collectors",
           *build_with_releases("dev")],
-         [tests(30, 30, ctest("dev", "-L nightly"))]),
+         [tests(22, 30, ctest("dev", "-L nightly"))]),
     Part("clients", "the client-side tests of release 0.4.0", build("dev"), [
         tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
