@@ -51,6 +51,7 @@ class Nodes(unittest.TestCase):
     def start(self, count):
         self.nodes = self.enterContext(SqlCluster(PROGRAMS, count, password=PASSWORD))
         self.may_read = threading.Event()
+        self.scan_has_begun = threading.Event()
         self.unread_s = None  # how long a scan waits for may_read
         self.node = self.nodes.followers()[0] if count > 1 else 0
         self.admin = self.enterContext(self.connect("admin"))
@@ -93,6 +94,7 @@ class Nodes(unittest.TestCase):
             try:
                 for number, _ in enumerate(responses):
                     if text == SLEEP and number == 0:
+                        self.scan_has_begun.set()
                         self.may_read.wait(self.unread_s)
             except grpc.RpcError as error:
                 return outcome_of(error.details())
@@ -155,10 +157,12 @@ class Flood(Nodes):
         self.assertEqual(self.everywhere("bob", LARGE), ["ok"] * 3)
         # Set any earlier, this cap could end the large queries before they reach the memory cap.
         self.admin.execute(f"ALTER USER ann SET max_statement_time = '{self.TIME_S}s'")
+        self.scan_has_begun.clear()
         held = [self.pool.submit(self.sql, "ann", f"SET statement_timeout = '1h'; {SLEEP}"),
                 self.pool.submit(self.http, "ann", SLEEP),
                 self.pool.submit(self.grpc, "ann", SLEEP)]
         self.assertEqual([future.result() for future in held[:2]], ["late"] * 2)
+        self.nodes.wait("the scan", lambda: self.scan_has_begun.is_set() or held[2].done())
         self.nodes.wait("the end of the scan", lambda: not self.running("ann"))
         self.may_read.set()
         self.assertEqual(held[2].result(), "late")
