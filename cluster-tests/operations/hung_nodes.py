@@ -12,6 +12,8 @@ import subprocess
 import tempfile
 import unittest
 
+import psycopg
+
 from harness import SqlCluster, take_programs
 from testbed.mqtt_nodes import MOSQUITTO, Broker, Subscriber
 
@@ -73,14 +75,20 @@ class Clients(Case):
         self.assertEqual(self.c.psql("SELECT v FROM air"), "2")
 
     def test_what_cannot_be_repeated_reports_the_hang_and_takes_effect_once(self):
+        """An import leaves a node that hangs from the start, so a lock holds up its write."""
+        self.c.run("node", "transfer", "n2", check=False)
         self.c.psql("CREATE TABLE visits (id bigint)")
         sleeper = "FROM pg_stat_activity WHERE query LIKE 'SELECT pg_sleep%'"
         statement = self.start("sql", "-e", "SELECT pg_sleep(600)")
         self.c.wait("the statement", lambda: self.c.psql(f"SELECT count(*) {sleeper}") == "1")
-        with self.hung():
+        with contextlib.closing(psycopg.connect(self.c.dsn(1))) as holder:
+            holder.execute("LOCK TABLE visits")
             write = self.import_line("visits id=1i")
-            for _, output in (statement, write):
-                self.await_text(output, f"{self.c.clients[0]} does not respond; waiting")
+            self.c.wait("the write", lambda: self.c.psql(
+                "SELECT count(*) FROM pg_locks WHERE NOT granted") != "0")
+            with self.hung():
+                for _, output in (statement, write):
+                    self.await_text(output, f"{self.c.clients[0]} does not respond; waiting")
         self.finish(*write)
         self.assertEqual(self.c.psql("SELECT count(*) FROM visits"), "1")
         self.assertIsNone(statement[0].poll())

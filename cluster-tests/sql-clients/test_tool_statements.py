@@ -179,7 +179,7 @@ FROM pg_rewrite r JOIN pg_depend d ON d.objid = r.oid WHERE d.refobjid <> r.ev_c
                           self.script(f"create schema if not exists {name}").stderr)
         for rest in ("if not exists marts", 'if not exists "Public"', "public", "authorization a"):
             self.assertRegex(self.script(f"create schema {rest}", code=3).stderr,
-                             r"(?s)0A000: CREATE SCHEMA is not supported.*HINT:  Use public")
+                             r"(?s)0A000: CREATE SCHEMA is not supported.*HINT:  Use the schema")
 
     def test_dbt_runs_an_incremental_model(self):
         """The strategies delete+insert and append, after a column has grown."""
