@@ -200,6 +200,8 @@ class TableAudit:
                 *(("unchanged", rows) for rows in partly_followed(
                     old.get(key, []) if old and noun == "history" else [], stored.get(key, []),
                     self.old.rows if self.old else [])),
+                *(("unchanged", rows) for rows in self.before_late_rows(key, buckets)
+                  if noun == "history" and key not in stored),
                 ("complete", ideal)])
             if noun == "history" and self.is_in_doubt(*key):
                 wanted[key] = ideal if state == "unexplained" else rows
@@ -220,6 +222,16 @@ class TableAudit:
                     f" {totals(ideal, measures)}")
             wanted[key] = rows
         summary.rows = [row for rows in wanted.values() for row in rows]
+
+    def before_late_rows(self, key, buckets):
+        """Yields a bucket of history as it last was without stored rows. It returns to that when
+        the late rows go that have replaced some of its own."""
+        for entry in reversed(self.run.journal):
+            table = entry.after.find(self.table.lineage)[1]
+            if table and table.history and key not in buckets(table):
+                if rows := buckets(table.history).get(key):
+                    yield rows
+                return
 
     def is_new_job(self, job):
         update = getattr(self.run.step, "update", self.run.step)

@@ -9,7 +9,7 @@ import re
 
 import restored
 from audit import AS_THEY_WERE, DIFFERING
-from changes import Delete, DropChunks, Expire, Truncate, Write, note_announcements
+from changes import Delete, DropChunks, Expire, Truncate, Update, Write, note_announcements
 from definitions import Drop, begin_history
 from run import GAP, QUOTAS, Astray, index_of
 from step import Step, step
@@ -239,6 +239,9 @@ class Judge:
         changes = self.changes_since(name, source)
         others = [entry.step for entry, before, after in changes
                   if not isinstance(entry.step, Write) or has_lost(before, after)]
+        if isinstance(self.run.journal[self.position].step, Update) and not any(
+                has_lost(before, after) for _, before, after in changes):
+            others = []  # the source was kept for an update that assigned the present values
         if not error.startswith(REFUSALS) or not re.search(r"\bAS\b", error):
             self.run.report("an error", error, error[:5], *facts)
         elif self.statement.new or (len(others) == 1 and isinstance(others[0], SINGLE_MISTAKES)
