@@ -351,7 +351,13 @@ class Update(Step):
                 return row._replace(job=self.value)
             lineage = table.columns[self.field].lineage
             return row.having(lineage, row.values.get(lineage) and row.values[lineage] + self.value)
-        table.change(lambda rows: [updated(row) if selects(row) else row for row in rows])
+        # History without tags has no jobs, so the audit cannot see that expired rows keep theirs.
+        staying = {(row.id, row.job) for row in table.expired()
+                   if self.field == "job" and not table.kind.has_tags}
+        for holder in (table, *table.summaries()):
+            holder.rows = [updated(row) if selects(row) and not (
+                holder is table.history and (row.id, row.job) in staying) else row
+                           for row in holder.rows]
         explain_reach(run, self.table, *self.where.times())
 
     def facts(self):

@@ -242,6 +242,8 @@ class Judge:
         if isinstance(self.run.journal[self.position].step, Update) and not any(
                 has_lost(before, after) for _, before, after in changes):
             others = []  # the source was kept for an update that assigned the present values
+        if self.live.tables.get(name, source).columns != source.columns:
+            others = []  # a RESTORE from another source has followed the drop
         if not error.startswith(REFUSALS) or not re.search(r"\bAS\b", error):
             self.run.report("an error", error, error[:5], *facts)
         elif self.statement.new or (len(others) == 1 and isinstance(others[0], SINGLE_MISTAKES)
@@ -279,10 +281,17 @@ class Judge:
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
         self.explain_warnings(name, live, outcome, taken)
-        if outcome.added and "since Update" in facts:
+        if outcome.added and ("since Update" in facts or self.has_update(source)):
             run.told([name], f"up to {len(outcome.added)} restored rows are old versions")
         if not self.statement.label and not self.statement.new:
             self.judge_choice(name, source, table, facts)
+
+    def has_update(self, source):
+        """Also one that has assigned the present values."""
+        steps = ((entry.before, getattr(entry.step, "update", entry.step))
+                 for entry in self.run.journal[self.position:])
+        return any(isinstance(step, Update) and db.tables[step.table].lineage == source.lineage
+                   for db, step in steps)
 
     def check_later_rows(self, name, source):
         """After a shorter retention, RESTORE also reads the later checkpoints."""
