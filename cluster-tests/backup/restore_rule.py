@@ -301,6 +301,13 @@ class History(RuleCase):
             self.assertEqual(self.restore(backup)["t@1h"], (False, 48, 0))
             self.assertEqual(self.counts("w"), {"a": count})
 
+    def test_lacking_measures_are_filled_beside_late_rows(self):
+        self.sql(fill("a", 30))
+        backup = self.saved()
+        self.sql(f"{KEEP} EXCEPT (w)")
+        self.assertEqual(self.restore(backup)["t@1h"], (False, 48, 0))
+        self.assertEqual(self.counts("w"), {"a": 144})
+
     def test_a_copy_has_the_gaps_of_its_source(self):
         self.sql(f"{KEEP} EXCEPT (w)", KEEP)
         self.restore(self.saved().replace("TABLE t", "TABLE t AS copy"))

@@ -9,6 +9,8 @@
  *   counts the same rows                         it gets the measures that it lacks
  *   has only earlier or only later rows          their sum; only history knows those times
  *   is any other                                 it stays, and counts as differing */
+#include <string.h>
+
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/bucket_walk.h"
 #include "sql/restore/gap_copy.h"
@@ -17,6 +19,7 @@
 #include "tsdb/ended/series_cursor.h"
 #include "tsdb/rollup/bucket_merge.h"
 #include "tsdb/rollup/bucket_sum.h"
+#include "tsdb/rollup/rollup_copy.h"
 
 enum { PINNED_SERIES_MAX = 1024 };
 
@@ -38,6 +41,7 @@ struct view_restore {
     struct bucket_merge merges[2];
     struct bucket_writer writer;
     struct bucket_sum sum;
+    struct bucket_sum planned; /* holds the result of live_bucket() */
     struct gap_copy gaps;
     struct rollup_coverage old_gaps; /* with those of late rows that the walk has found */
     bool closes_gaps;
@@ -94,11 +98,36 @@ static bool add_up(struct view_restore *k, struct bucket_words live, struct buck
     return false;
 }
 
+/* A real run stores the late rows before a level regains measures, which are its last ones. So a
+ * plan must not take those measures from late rows. */
+static struct bucket_words live_bucket(struct view_restore *k)
+{
+    struct bucket_words b = bucket_walk_current(&k->live_buckets);
+    const struct tsdb_view *v = k->restorer->plan.snapshot;
+    const struct table *before =
+        v != NULL ? catalog_table_of_id(v->version->catalog, k->map.live->id) : NULL;
+    if (before == NULL || !table_is_history(before) || b.start >= rollup_frozen_in(v, before)) {
+        return b;
+    }
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    uint32_t word_id_end = before->declared.rollup.history.word_id_next;
+    struct cursor strings = cursor_of(b.strings);
+    size_t word = 1;
+    for (size_t i = 0; i < d->measure_count && d->measures[i].word_id < word_id_end; i++) {
+        (void)rollup_take_string(&d->measures[i], b.words + word, &strings);
+        word += rollup_measure_word_count(&d->measures[i]);
+    }
+    b.strings.size -= strings.size;
+    bucket_sum_set(&k->planned, d, b);
+    memset(k->planned.words + word, 0, (rollup_word_count(d) - word) * sizeof *b.words);
+    return k->planned.total;
+}
+
 /* Replaces the old bucket *b by the one that the view should get. False: the live one stays. */
 static bool merge(struct view_restore *k, int64_t old_start, struct bucket_words *b)
 {
     const struct rollup_definition *d = &k->map.live->declared.rollup;
-    const struct bucket_words live = bucket_walk_current(&k->live_buckets);
+    const struct bucket_words live = live_bucket(k);
     bool is_larger = b->words[0] > live.words[0];
     if (k->source->previous != NULL) {
         /* An earlier source may have given this bucket while it was still open. */
@@ -387,6 +416,7 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
     bucket_merge_deinit(&k.merges[1]);
     rollup_coverage_deinit(&k.old_gaps);
     bucket_sum_deinit(&k.sum);
+    bucket_sum_deinit(&k.planned);
     row_bag_deinit(&k.seen_series);
     (void)(series_cursor_close(k.cursor, ERR_OK, &e) == ERR_OK || restore_source_fail(s, &e));
     return !sql_failed(c);

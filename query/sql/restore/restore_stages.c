@@ -247,6 +247,10 @@ static void define_relations(struct restorer *r)
         struct restore_item *item = r->items.items[i];
         item->has_rows_back = false;
         item->counts = (struct restore_counts){0};
+        /* Late rows alone would fill a measure that comes back, and keep the old one out. */
+        if (awaits_rows(item) && !item->is_created) {
+            sql_absorb_late_rows(r->x, item->live_id, INT64_MAX, ROLLUP_ABSORB);
+        }
         if (!item->is_left_out && !restore_define(r, item)) {
             restore_leave_out(r, item);
         }
