@@ -311,6 +311,13 @@ static void find_gaps(struct sql_arena *a, struct promql_view *h, struct promql_
     }
 }
 
+static void find_all_gaps(struct sql_arena *a, struct sql_list views, struct promql_period period)
+{
+    for (uint32_t i = 0; i < views.count; i++) {
+        find_gaps(a, views.items[i], period);
+    }
+}
+
 static void find_views(struct sql_arena *a, enum promql_table table, const struct table *t,
                        struct promql_period period, struct promql_views *out)
 {
@@ -329,9 +336,7 @@ static void find_views(struct sql_arena *a, enum promql_table table, const struc
             sql_list_add(a, h->offer.obstacle == NULL ? &readable : &others, h);
         }
     }
-    for (uint32_t i = 0; i < readable.count; i++) {
-        find_gaps(a, readable.items[i], period);
-    }
+    find_all_gaps(a, readable, period);
     struct promql_view *complete = NULL;
     while (complete == NULL && readable.count > 0) {
         struct promql_view *best = take_best(v, &readable, period.from_ms);
