@@ -75,8 +75,8 @@ def ask_all(report: Report, stored: Stored, queries: dict[str, str], target: flo
     return ratios
 
 
-def read_options(quick: bool) -> argparse.Namespace:
-    parser = argparse.ArgumentParser(prog="scripts/bench cliffs", add_help=False)
+def read_options(quick: bool, name: str) -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog=f"scripts/bench {name}", add_help=False)
     parser.add_argument("--scale", type=float, default=SCALE_QUICK if quick else SCALE)
     parser.add_argument("--keep")
     parser.add_argument("--cpu-time", action="store_true")
@@ -88,7 +88,7 @@ def read_options(quick: bool) -> argparse.Namespace:
 
 
 def measure(report: Report, programs: str, folder: str, quick: bool) -> None:
-    options = read_options(quick)
+    options = read_options(quick, "cliffs")
     subjects = {title: make(options.scale) for title, make in SUBJECTS.items()}
     only = chosen([*subjects, *(name for each in subjects.values() for name in each.queries)])
     seconds = max(SECONDS_MIN, round(SECONDS_PER_SCALE * options.scale))

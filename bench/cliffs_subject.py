@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A subject of the benchmark cliffs: some tables, and queries on them."""
+"""A subject of the benchmarks cliffs and events: some tables, and queries on them."""
 
 import re
 from dataclasses import dataclass
@@ -12,18 +12,23 @@ class Table:
     rows: str  # a query that only DuckDB runs; it returns the columns, and then the tags
     tags: str = ""  # makes it a replacing table; the first tag identifies a series
     time: str = ""  # makes it a hypertable with this time column
+    segment: str = ""  # the primary tag of that hypertable
 
     def our_definition(self) -> str:
         text = f"CREATE TABLE {self.name} ({self.columns})"
         if self.tags:
             text += f" TAGS ({self.tags}) PRIMARY TAGS ({self.tags.split()[0]})"
-        if self.time:
+        if self.segment:
+            text += (f" WITH (tsdb.hypertable, tsdb.partition_column = '{self.time}', "
+                     f"tsdb.segmentby = '{self.segment}')")
+        elif self.time:
             text += f"; SELECT create_hypertable('{self.name}', '{self.time}')"
         return text
 
     def duckdb_definition(self) -> str:
         """DuckDB gets times without a zone, with which it computes faster."""
         columns = f"{self.columns}, {self.tags}" if self.tags else self.columns
+        columns = columns.replace("jsonb", "json")
         return re.sub(r"timestamptz(\(\d\))?", "timestamp", f"CREATE TABLE {self.name} ({columns})")
 
 
