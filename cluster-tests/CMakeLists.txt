@@ -199,7 +199,7 @@ endforeach()
 
 # Generated SQL
 cluster_python_test(sql-comparison sql-comparison/compare.py LONG SKIP_TEXT
-    CLASSES Corpus Joins Listed Matches Random Ranges Reports Scans Types Views)
+    CLASSES Corpus Events Joins Listed Matches Random Ranges Reports Scans Types Views)
 cluster_python_test(sql-sharded sql-comparison/sharded.py SKIP_CODE)
 cluster_python_test(sql-model sql-model/model.py BUSY LONG SKIP_CODE LABELS sanitized
     ARGS --seconds 45)

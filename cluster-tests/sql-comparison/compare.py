@@ -9,13 +9,14 @@ compare.py PROGRAMS Matches  the same on equalities below OR, in lists and in ar
 compare.py PROGRAMS Listed   the statements in statements/
 compare.py PROGRAMS Scans    generated window frames, text filters and products
 compare.py PROGRAMS Views    both kinds as views, whose definitions also move between the servers
+compare.py PROGRAMS Events   generated searches, top tens and joins on wide hypertables
 compare.py PROGRAMS Types    a table for each declared type of stored_types.py
 compare.py PROGRAMS Corpus   corpus.sql on three nodes; also ../shared/sql-corpus, if it exists
 
 Random runs 300 statements from seed 1, and 20,000 from a new seed with TIDEMARK_ROUNDS=full.
 TIDEMARK_SEED sets the first seed and TIDEMARK_SQL_STATEMENTS the number. Each seed makes its own
-rows and 100 statements. Joins is the same, with 400 and 100,000 statements, and Ranges with 300 and
-50,000.
+rows and 100 statements. Joins is the same, with 400 and 100,000 statements, Ranges with 300 and
+50,000, and Events with 400 and 50,000.
 
 The modes of modes.py take turns by seed in Random, Joins and Ranges. TIDEMARK_SQL_MODE chooses
 one mode for all parts but Corpus.
@@ -38,6 +39,8 @@ try:
 except ModuleNotFoundError as missing:
     print(f"skipped: {missing}; scripts/setup installs it")
     sys.exit(0)
+import event_queries  # noqa: E402
+import event_tables  # noqa: E402
 import join_trees  # noqa: E402
 import match_joins  # noqa: E402
 import modes  # noqa: E402
@@ -55,6 +58,7 @@ CORPUS = ROOT.parent / "shared" / "sql-corpus"
 STATEMENTS_PER_SEED = 100
 ERRORS_MAX = 0.03  # the share of random statements that may fail on both servers
 EMPTY_MAX = 0.4  # and that may return no rows
+OUT_OF_RANGE = "22003"
 REPORTED_MAX = 40
 MODE = os.environ.get("TIDEMARK_SQL_MODE")
 EXPLAINED_EVERY = 2  # statements, in the mode spill
@@ -288,6 +292,44 @@ class Scans(Comparison):
                 self.compare(f"seed {seed}", generator.query(), False)
         self.check_differences()
         self.assertEqual(self.outcomes["errors"], 0)
+        self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
+
+
+class Events(Comparison):
+    positions = ("on",)
+    turns = ("portable", "plain", "spill", "parallel", "plain", "plain", "parallel")
+
+    def play(self, steps):
+        def run(connection, text, data):
+            if data is None:
+                return connection.execute(text).rowcount
+            with connection.cursor().copy(text) as copy:
+                copy.write(data)
+            return copy.cursor.rowcount
+
+        for own, other, data in steps:
+            counts = [run(connection, text, data)
+                      for connection, text in ((self.own, own), (self.other, other)) if text]
+            self.assertEqual(counts[0], counts[-1], f"{self.place}: {own!s:.200}")
+
+    def test_generated_queries_on_wide_events_have_the_same_answers(self):
+        # A wrong estimate must not make PostgreSQL's self-joins quadratic.
+        self.other.execute("SET enable_nestloop = off; SET work_mem = '64MB'")
+        for seed in seeds_of("Events", 400, 50000):
+            self.place = f"seed {seed}"
+            events = event_tables.Events(random.Random(seed),
+                                         event_tables.SIZES[seed % len(event_tables.SIZES)])
+            generator = event_queries.Generator(events)
+            self.play(events.past())
+            self.enter_mode(MODE or self.turns[seed % len(self.turns)])  # most seeds restart here
+            for stage, steps in enumerate(events.stages()):
+                self.play(steps)
+                may_fail = self.other.info.transaction_status.name == "IDLE"
+                for _ in range(STATEMENTS_PER_SEED // event_tables.STAGE_COUNT):
+                    text, ordered = generator.query(may_fail)
+                    expected = self.compare(f"{self.place}, stage {stage}", text, ordered)
+                    self.assertIn(expected.error, (None, OUT_OF_RANGE), text)
+        self.check_differences()
         self.assertLessEqual(self.outcomes["empty"], EMPTY_MAX * self.outcomes.total())
 
 
