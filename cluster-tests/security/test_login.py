@@ -371,13 +371,35 @@ class CutOff(unittest.TestCase):
             self.assertEqual(g.code("Scan", login("admin"), database="d", table="m", stale=True),
                              "UNAVAILABLE")
             self.assertEqual(g.code("NodeStatus", login("admin")), "OK")
-        # Its checkpoint has the row, but no user.
+        # The first user starts a checkpoint, which the peers may or may not have lived to commit.
+        self.assertIn(self.metrics_after_restart(c, node), ([503, 503], [401, 200]))
+
+    def test_a_node_that_restarts_alone_checks_the_logins_of_its_checkpoint(self):
+        c = self.enterContext(Nodes())
+        c.start_with_admin()
+        c.run("checkpoint")
+        node = c.await_leader()
+        for other in {0, 1, 2} - {node}:
+            c.stop(other, signal.SIGKILL)
+        self.assertEqual(self.metrics_after_restart(c, node), [401, 200])
+
+    def metrics_after_restart(self, c, node):
+        """Returns the status without a login, and with the admin's. Neither can query."""
         c.stop(node, signal.SIGKILL)
         c.start(node)
         c.wait_for_http(node)
         c.wait("the logs", lambda: "no leader" in http_ask(c, node, "GET /readyz")[1])
-        for what in ("GET /query?q=SHOW+DATABASES", "GET /metrics"):
-            self.assertEqual(http_ask(c, node, what)[0], 503)
+        logins = ((), (login("admin"),))
+
+        def is_running():
+            started = len(c.log_lines(node, 0, "state from=starting to=running")) == 2
+            for who in logins:
+                self.assertEqual(http_ask(c, node, "GET /query?q=SHOW+DATABASES", *who)[0], 503)
+            self.assertIn(http_ask(c, node, "GET /metrics")[0], (401, 503))
+            return started
+
+        c.wait("the end of the start", is_running)
+        return [http_ask(c, node, "GET /metrics", *who)[0] for who in logins]
 
 
 class Load(threading.Thread):
