@@ -147,7 +147,8 @@ static void measure_ours(const struct load *l, const struct shape *s, const uint
     uint64_t *back = mem_array(BLOCK, sizeof *back);
     double start = busy_us();
     for (size_t i = 0; i < blocks; i++) {
-        encodings[i] = (uint8_t)encoding_put_words(&b, words + i * BLOCK, BLOCK, s->kind, true);
+        encodings[i] =
+            (uint8_t)encoding_put_words(&b, words + i * BLOCK, BLOCK, s->kind, ENCODINGS_ALL);
         ends[i] = b.size;
     }
     print(s->name, "ours", "encoded, M values/s", rate(blocks * BLOCK, start));

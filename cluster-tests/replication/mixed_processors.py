@@ -43,6 +43,8 @@ COLUMNS = {
     "large int8": "(9223372036854775807 - i) * (1 - i % 2 * 2)",
     "flag bool": "i % 3 = 0",
     "words text": "repeat(chr(100 + i % 300), i % 5) || '€'",
+    "url text": "'https://shop.example/größen/catalog/item?id=' || md5((i % 1700)::text)",
+    "visitor int8": "(i * i % 211 - 105) * 87178291199000003",
     "bytes bytea": "decode(md5(i::text), 'hex')",
     "price numeric(12, 3)": "i / -7.0",
     "exact numeric": "i * 1e30 / 7",

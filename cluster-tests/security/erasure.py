@@ -192,6 +192,28 @@ class Case(unittest.TestCase):
             self.assertEqual(self.nodes.psql(queries, node), before)
 
 
+class Compressed(Case):
+    def test_text_that_only_the_decoder_finds_goes(self):
+        self.start(1)
+        prefix = "https://shop.example/customers/" * 3
+        tables = {"r": REPLACING, "o": "(ts timestamptz, who text, note text)",
+                  "h": "(ts timestamptz NOT NULL, who text, note text) WITH (tsdb.hypertable)"}
+        for name, definition in tables.items():
+            self.sql(f"""
+                CREATE TABLE {name} {definition};
+                INSERT INTO {name} (ts, who, note)
+                    SELECT to_timestamp(i), 'a', '{prefix}{name}' || i
+                    FROM generate_series(100, 299) i""")
+        self.sql("CHECKPOINT", *(f"DELETE FROM {name} WHERE note LIKE '%200'" for name in tables))
+        values = [f"{prefix}{name}200" for name in tables]
+        self.assert_stored(values, "/tsdb/part-")
+        for part in pathlib.Path(self.nodes.data(0)).glob("tsdb/part-*"):
+            self.assertNotIn(prefix.encode(), part.read_bytes())
+        self.assertEqual(self.erase(), "")
+        self.assert_gone(values)
+        self.assert_stored([f"{prefix}{name}201" for name in tables], "/tsdb/part-")
+
+
 class Ended(Case):
     def test_the_tags_of_ended_series_go(self):
         self.start(3)

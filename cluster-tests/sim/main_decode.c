@@ -23,8 +23,10 @@ static bool put_column(const struct block_column *c, struct buf *out)
     bool is_long = value_is_long(c->type);
     struct bytes *strings = mem_array(count + 1, sizeof *strings);
     uint64_t *words = mem_array(count + 1, sizeof *words);
-    bool ok = count == 0 || (is_long ? encoding_get_strings(c->encoding, c->data, strings, count)
-                                     : encoding_get_words(c->encoding, c->data, words, count));
+    struct buf text = {0};
+    bool ok =
+        count == 0 || (is_long ? encoding_get_strings(c->encoding, c->data, &text, strings, count)
+                               : encoding_get_words(c->encoding, c->data, words, count));
     for (size_t i = 0; ok && i < count; i++) {
         if (is_long) {
             buf_put_bytes(out, strings[i]);
@@ -34,6 +36,7 @@ static bool put_column(const struct block_column *c, struct buf *out)
     }
     mem_free(strings);
     mem_free(words);
+    buf_deinit(&text);
     return ok;
 }
 
@@ -83,7 +86,8 @@ static bool put_tags(const struct block_header *h, const struct block_column *co
     struct buf *joined = mem_array(h->row_count, sizeof *joined);
     bool ok = true;
     for (size_t i = FIRST_PIECE; ok && i < h->column_count; i++) {
-        ok = encoding_get_strings(columns[i].encoding, columns[i].data, strings, h->row_count);
+        ok =
+            encoding_get_strings(columns[i].encoding, columns[i].data, NULL, strings, h->row_count);
         for (size_t row = 0; ok && row < h->row_count; row++) {
             buf_put_bytes(&joined[row], strings[row]);
         }

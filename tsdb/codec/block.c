@@ -16,7 +16,7 @@ enum { CRC_AT = 8, COVERED_AT = 12 };
 
 struct encoder {
     size_t row_count;
-    bool small_steps;
+    enum encoding_set set;
     bool has_strands;
     struct buf *entries;
     struct buf *data;
@@ -27,11 +27,11 @@ struct encoder {
 static enum encoding put_values(struct encoder *x, enum value_type type, size_t count)
 {
     if (value_is_long(type)) {
-        return encoding_put_strings(x->data, x->strings, count);
+        return encoding_put_strings(x->data, x->strings, count, x->set);
     }
     enum encoding_kind kind = encoding_kind_of(type);
     return x->has_strands ? encoding_put_strand(x->data, x->words, count, kind)
-                          : encoding_put_words(x->data, x->words, count, kind, x->small_steps);
+                          : encoding_put_words(x->data, x->words, count, kind, x->set);
 }
 
 static void put_entry(struct encoder *x, uint32_t id, enum value_type type, size_t value_count,
@@ -153,9 +153,9 @@ static void encode(struct encoder x, uint64_t series_id, const struct rows *rows
 }
 
 void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
-                  bool small_steps, struct buf *out)
+                  enum encoding_set set, struct buf *out)
 {
-    encode((struct encoder){.small_steps = small_steps}, series_id, rows, from, to, out);
+    encode((struct encoder){.set = set}, series_id, rows, from, to, out);
 }
 
 void block_encode_strands(uint64_t series_id, const struct rows *rows, size_t from, size_t to,

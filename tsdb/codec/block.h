@@ -24,6 +24,7 @@
 #include "base/bytes.h"
 #include "base/err.h"
 #include "tsdb/codec/block_statistics.h"
+#include "tsdb/codec/encoding_set.h"
 #include "tsdb/codec/rows.h"
 
 enum {
@@ -54,10 +55,9 @@ struct block_column {
     struct block_statistics statistics; /* the timestamp column has no sum */
 };
 
-/* Appends rows [from, to) of 'rows', which hold all columns with a value. 'small_steps' is as in
- * encoding.h. */
+/* Appends rows [from, to) of 'rows', which hold all columns with a value. */
 void block_encode(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
-                  bool small_steps, struct buf *out);
+                  enum encoding_set set, struct buf *out);
 /* Like block_encode(), but encodes all numeric columns with encoding_put_strand(). */
 void block_encode_strands(uint64_t series_id, const struct rows *rows, size_t from, size_t to,
                           struct buf *out);

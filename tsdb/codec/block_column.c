@@ -150,6 +150,7 @@ static bool decode_numbers(const struct block_column *c, enum value_type type, u
 /* Strings whose handles refer to the block, and not yet to a heap. */
 struct block_strings {
     struct bytes bytes;
+    struct buf text; /* owned; holds the bytes if the block has them compressed */
     bool is_dictionary;
     bool are_short;
 };
@@ -157,7 +158,8 @@ struct block_strings {
 static bool decode_strings(const struct block_column *c, uint64_t *words, struct block_strings *out)
 {
     struct encoded_strings s;
-    if (!encoding_open_strings(c->encoding, c->data, c->value_count, &s)) {
+    if (!encoding_open_strings(c->encoding, c->data, c->value_count, &out->text, &s)) {
+        buf_deinit(&out->text);
         return false;
     }
     uint64_t *handles = s.has_places ? s.sizes : words;
@@ -172,7 +174,8 @@ static bool decode_strings(const struct block_column *c, uint64_t *words, struct
     for (size_t i = 0, count = s.has_places ? c->value_count : 0; i < count; i++) {
         words[i] = handles[s.places[i]];
     }
-    *out = (struct block_strings){s.bytes, s.has_places, longest <= SHARED_STRING_SIZE_MAX};
+    *out =
+        (struct block_strings){s.bytes, out->text, s.has_places, longest <= SHARED_STRING_SIZE_MAX};
     return true;
 }
 
@@ -248,6 +251,7 @@ enum err_code block_column_values(const struct block_header *h, const struct blo
     if (is_long) {
         copy_strings(&strings, choice, choice->rows != NULL ? choice->count : h->row_count, rows,
                      to);
+        buf_deinit(&strings.text);
     }
     return ERR_OK;
 }

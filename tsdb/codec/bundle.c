@@ -164,7 +164,7 @@ void bundle_encode(const struct shared_rows *s, struct buf *out)
         }
         add_series(x, s, first, end - first);
     }
-    block_encode(s->rows.table->id, &x->rows, 0, x->rows.count, true, out);
+    block_encode(s->rows.table->id, &x->rows, 0, x->rows.count, ENCODINGS_SMALL_STEPS, out);
     buf_deinit(&x->strand);
     rows_deinit(&x->rows);
     mem_free(x->table.columns);
@@ -246,7 +246,7 @@ static bool copy_strands(const struct block_column *c, size_t n, struct buf *dat
                          struct strands *out)
 {
     struct encoded_strings s;
-    if (c->value_count != n || !encoding_open_strings(c->encoding, c->data, n, &s)) {
+    if (c->value_count != n || !encoding_open_strings(c->encoding, c->data, n, NULL, &s)) {
         return false;
     }
     for (size_t i = 0; !s.has_places && i < n; i++) {

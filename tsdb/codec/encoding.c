@@ -8,7 +8,9 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/zigzag.h"
+#include "tsdb/codec/bit_stream.h"
 #include "tsdb/codec/column_loops.h"
+#include "tsdb/codec/compressed_text.h"
 #include "tsdb/codec/decimal.h"
 #include "tsdb/codec/packing.h"
 #include "tsdb/codec/small_steps.h"
@@ -20,6 +22,14 @@ enum {
     /* If DECIMAL needs at most this many bytes per value, no other encoding is tried. */
     DECIMAL_GOOD_SIZE = 2,
     HASH_SLOTS = 2 * N_MAX,
+    /* An encoding that is slower to decode must save one byte in so many. */
+    SLOWER_GAIN_SHARE = 5,
+    REPEATS_COUNT_MIN = 16,
+    /* Limits on the bytes of a column's strings, and their least mean size, for compression. */
+    COMPRESSED_SIZE_MIN = 512,
+    COMPRESSED_SIZE_MAX = 2 * LIMIT_MIB,
+    TEXT_MEAN_MIN = 8,
+    LONG_TEXT_MEAN_MIN = 64,
 };
 
 /* --- integers --- */
@@ -197,6 +207,95 @@ static bool get_tagged_numbers(struct bytes data, uint64_t *words, size_t n)
            get_numbers(data.data[0], bytes_of(data.data + 1, data.size - 1), words, n);
 }
 
+/* --- integers that repeat --- */
+
+/* The most bytes with which an encoding that is slower to decode replaces one of 'size' bytes. */
+static size_t size_to_beat(size_t size)
+{
+    return size - size / SLOWER_GAIN_SHARE;
+}
+
+struct repeats {
+    size_t count;
+    uint64_t distinct[N_MAX];
+    uint64_t places[N_MAX];
+    uint16_t slots[2 * HASH_SLOTS]; /* a position in 'distinct' + 1; 0: free */
+};
+
+/* Returns false as soon as there are too many distinct words to beat an encoding of 'size' bytes. */
+static bool find_repeats(const uint64_t *words, size_t n, size_t size, struct repeats *r)
+{
+    unsigned slot_bits = bits_width(n - 1) + 2;
+    memset(r->slots, 0, sizeof *r->slots << slot_bits);
+    size_t word_bits = size * 8 / n;
+    size_t bits_max = size_to_beat(size) * 8;
+    size_t count = 0;
+    for (size_t i = 0; i < n; i++) {
+        size_t slot = words[i] * UINT64_C(0x9e3779b97f4a7c15) >> (64 - slot_bits);
+        while (r->slots[slot] != 0 && r->distinct[r->slots[slot] - 1] != words[i]) {
+            slot = (slot + 1) & bits_mask(slot_bits);
+        }
+        if (r->slots[slot] == 0) {
+            if (count * word_bits + n * bits_width(count) > bits_max) {
+                return false;
+            }
+            r->distinct[count++] = words[i];
+            r->slots[slot] = (uint16_t)count;
+        }
+        r->places[i] = r->slots[slot] - 1U;
+    }
+    r->count = count;
+    return true;
+}
+
+/* Replaces the bytes of 'out' from 'at' on with the REPEATS encoding, if that is much smaller.
+ * Returns whether it did. Words that take at most a byte each are not worth the search. */
+static bool put_repeats(struct buf *out, size_t at, const uint64_t *words, size_t n)
+{
+    size_t size = out->size - at;
+    if (n < REPEATS_COUNT_MIN || size <= n || column_loops()->rises((const int64_t *)words, n)) {
+        return false;
+    }
+    struct repeats *r = mem_alloc(sizeof *r);
+    struct buf distinct = {0};
+    struct packing places = {0};
+    bool gains = find_repeats(words, n, size, r);
+    if (gains) {
+        put_tagged_numbers(&distinct, r->distinct, r->count, false);
+        places = packing_plan(r->places, n);
+        size_t head_size = bytes_varint_size(r->count) + bytes_varint_size(distinct.size);
+        gains = head_size + distinct.size + places.size <= size_to_beat(size);
+    }
+    if (gains) {
+        out->size = at;
+        buf_put_varint(out, r->count);
+        buf_put_blob(out, buf_bytes(&distinct));
+        packing_put(out, &places, r->places, n);
+    }
+    buf_deinit(&distinct);
+    mem_free(r);
+    return gains;
+}
+
+static bool get_repeats(struct bytes data, uint64_t *words, size_t n)
+{
+    uint64_t distinct[N_MAX];
+    struct cursor c = cursor_of(data);
+    uint64_t count = cursor_varint(&c);
+    struct bytes numbers = cursor_blob(&c);
+    if (c.bad || count == 0 || count > n || !get_tagged_numbers(numbers, distinct, (size_t)count) ||
+        !packing_get(bytes_of(c.data, c.size), words, n)) {
+        return false;
+    }
+    for (size_t i = 0; i < n; i++) {
+        if (words[i] >= count) {
+            return false;
+        }
+        words[i] = distinct[words[i]];
+    }
+    return true;
+}
+
 /* --- decimals --- */
 
 /* Converts the words to scaled integers. Lists the positions that do not convert in 'exceptions',
@@ -354,12 +453,17 @@ static enum encoding put_floating(struct buf *out, const uint64_t *words, size_t
 /* --- words --- */
 
 enum encoding encoding_put_words(struct buf *out, const uint64_t *words, size_t n,
-                                 enum encoding_kind kind, bool small_steps)
+                                 enum encoding_kind kind, enum encoding_set set)
 {
     CHECK(n > 0);
     CHECK(n <= N_MAX);
-    return kind == ENCODING_OF_NUMBERS ? put_numbers(out, words, n, small_steps)
-                                       : put_floating(out, words, n, kind, small_steps);
+    bool small_steps = set >= ENCODINGS_SMALL_STEPS;
+    if (kind != ENCODING_OF_NUMBERS) {
+        return put_floating(out, words, n, kind, small_steps);
+    }
+    size_t at = out->size;
+    enum encoding encoding = put_numbers(out, words, n, small_steps);
+    return set == ENCODINGS_ALL && put_repeats(out, at, words, n) ? ENCODING_REPEATS : encoding;
 }
 
 enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t n,
@@ -388,6 +492,8 @@ bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, si
         return get_decimal(data, words, n, DECIMAL_FLOAT);
     case ENCODING_STRAND:
         return get_strand(data, words, n);
+    case ENCODING_REPEATS:
+        return get_repeats(data, words, n);
     case ENCODING_XOR:
         return get_xor(data, words, n);
     default:
@@ -426,30 +532,117 @@ static void add_to_dictionary(struct dictionary *d, size_t i)
     d->slots[slot] = (uint16_t)d->count;
 }
 
-/* Appends the sizes and then the bytes of the strings at 'places', or of all strings if 'places' is
- * NULL. */
-static void put_sized(struct buf *out, const struct bytes *strings, const uint32_t *places,
-                      size_t n)
+/* The strings that a column stores, which are all its values or the distinct ones. */
+struct string_list {
+    const struct bytes *strings;
+    const uint32_t *chosen; /* positions in 'strings'; NULL: all */
+    size_t count;
+    size_t text_size;
+    struct buf before; /* the encoded bytes before the text */
+    struct buf after;
+};
+
+static struct bytes listed_string(const struct string_list *l, size_t i)
 {
-    uint64_t *sizes = mem_array(n, sizeof *sizes);
+    return l->strings[l->chosen == NULL ? i : l->chosen[i]];
+}
+
+static size_t listed_size(const struct string_list *l)
+{
+    return l->before.size + l->text_size + l->after.size;
+}
+
+static void put_string_sizes(struct string_list *l)
+{
+    uint64_t *sizes = mem_array(l->count, sizeof *sizes);
     struct buf numbers = {0};
-    for (size_t i = 0; i < n; i++) {
-        sizes[i] = strings[places == NULL ? i : places[i]].size;
+    for (size_t i = 0; i < l->count; i++) {
+        sizes[i] = listed_string(l, i).size;
     }
-    put_tagged_numbers(&numbers, sizes, n, false);
-    buf_put_blob(out, buf_bytes(&numbers));
-    for (size_t i = 0; i < n; i++) {
-        buf_put_bytes(out, strings[places == NULL ? i : places[i]]);
-    }
+    put_tagged_numbers(&numbers, sizes, l->count, false);
+    buf_put_blob(&l->before, buf_bytes(&numbers));
     buf_deinit(&numbers);
     mem_free(sizes);
 }
 
-enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n)
+static struct string_list list_strings(const struct bytes *strings, const uint32_t *chosen,
+                                       size_t count)
+{
+    struct string_list l = {.strings = strings, .chosen = chosen, .count = count};
+    for (size_t i = 0; i < count; i++) {
+        l.text_size += listed_string(&l, i).size;
+    }
+    return l;
+}
+
+static void deinit_string_list(struct string_list *l)
+{
+    buf_deinit(&l->before);
+    buf_deinit(&l->after);
+}
+
+/* Returns the smaller list of the n strings. The caller owns it. */
+static struct string_list choose_string_list(const struct dictionary *d, size_t n)
+{
+    struct string_list all = list_strings(d->strings, NULL, n);
+    if (d->count == n) {
+        put_string_sizes(&all);
+        return all;
+    }
+    struct string_list distinct = list_strings(d->strings, d->first, d->count);
+    buf_put_varint(&distinct.before, d->count);
+    put_string_sizes(&distinct);
+    put_tagged_numbers(&distinct.after, d->places, n, false);
+    if (listed_size(&distinct) >= all.text_size) { /* otherwise 'all' loses without its sizes */
+        put_string_sizes(&all);
+    }
+    bool is_smaller = listed_size(&distinct) < listed_size(&all);
+    deinit_string_list(is_smaller ? &all : &distinct);
+    return is_smaller ? distinct : all;
+}
+
+/* Compresses the list's text, with which 'out' ends, if the column becomes much smaller. Returns
+ * whether it did. */
+static bool compress_listed(struct buf *out, const struct string_list *l, enum encoding_set set)
+{
+    size_t mean_min = set == ENCODINGS_ALL ? TEXT_MEAN_MIN : LONG_TEXT_MEAN_MIN;
+    if (set < ENCODINGS_LONG_TEXT || l->text_size < COMPRESSED_SIZE_MIN ||
+        l->text_size > COMPRESSED_SIZE_MAX || l->text_size < l->count * mean_min) {
+        return false;
+    }
+    size_t at = out->size - l->text_size;
+    struct buf compressed = {0};
+    compressed_text_put(&compressed, bytes_of(out->data + at, l->text_size));
+    bool gains = l->before.size + compressed.size + l->after.size <= size_to_beat(listed_size(l));
+    if (gains) {
+        out->size = at;
+        buf_put_blob(out, buf_bytes(&compressed));
+    }
+    buf_deinit(&compressed);
+    return gains;
+}
+
+static enum encoding put_string_list(struct buf *out, const struct string_list *l,
+                                     enum encoding_set set)
+{
+    buf_reserve(out, listed_size(l));
+    buf_put_bytes(out, buf_bytes(&l->before));
+    for (size_t i = 0; i < l->count; i++) {
+        buf_put_bytes(out, listed_string(l, i));
+    }
+    bool is_compressed = compress_listed(out, l, set);
+    buf_put_bytes(out, buf_bytes(&l->after));
+    if (l->chosen == NULL) {
+        return is_compressed ? ENCODING_COMPRESSED_STRINGS : ENCODING_STRINGS;
+    }
+    return is_compressed ? ENCODING_COMPRESSED_DICTIONARY : ENCODING_DICTIONARY;
+}
+
+enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n,
+                                   enum encoding_set set)
 {
     CHECK(n > 0);
     CHECK(n <= N_MAX);
-    size_t at = out->size;
     struct dictionary *d = mem_zalloc(sizeof *d);
     d->strings = strings;
     d->places = mem_array(n, sizeof *d->places);
@@ -457,29 +650,18 @@ enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings,
     for (size_t i = 0; i < n; i++) {
         add_to_dictionary(d, i);
     }
-    put_sized(out, strings, NULL, n);
-    size_t all = out->size - at;
-    enum encoding encoding = ENCODING_STRINGS;
-    if (d->count < n) {
-        struct buf distinct = {0};
-        buf_put_varint(&distinct, d->count);
-        put_sized(&distinct, strings, d->first, d->count);
-        put_tagged_numbers(&distinct, d->places, n, false);
-        if (distinct.size < all) {
-            out->size = at;
-            buf_put_bytes(out, buf_bytes(&distinct));
-            encoding = ENCODING_DICTIONARY;
-        }
-        buf_deinit(&distinct);
-    }
+    struct string_list list = choose_string_list(d, n);
+    enum encoding encoding = put_string_list(out, &list, set);
+    deinit_string_list(&list);
     mem_free(d->first);
     mem_free(d->places);
     mem_free(d);
     return encoding;
 }
 
-/* Reads the string sizes, followed by the concatenated strings. */
-static bool get_sized(struct cursor *c, struct encoded_strings *out)
+/* Reads the string sizes, followed by the concatenated strings. They are compressed unless 'text'
+ * is NULL. */
+static bool get_sized(struct cursor *c, struct buf *text, struct encoded_strings *out)
 {
     struct bytes numbers = cursor_blob(c);
     if (c->bad || !get_tagged_numbers(numbers, out->sizes, out->count)) {
@@ -489,42 +671,60 @@ static bool get_sized(struct cursor *c, struct encoded_strings *out)
     if (b.least < 0 || b.greatest > LIMIT_STRING_SIZE_MAX) {
         return false;
     }
-    out->bytes = cursor_take(c, (size_t)column_loops()->sum_halves(out->sizes, out->count).lower);
-    return !c->bad;
+    size_t size = (size_t)column_loops()->sum_halves(out->sizes, out->count).lower;
+    if (text == NULL) {
+        out->bytes = cursor_take(c, size);
+        return !c->bad;
+    }
+    buf_reset(text);
+    bool good = size <= COMPRESSED_SIZE_MAX && compressed_text_get(cursor_blob(c), size, text);
+    out->bytes = buf_bytes(text);
+    return good && text->size == size;
 }
 
-static bool get_dictionary(struct cursor *c, size_t n, struct encoded_strings *out)
+static bool get_dictionary(struct cursor *c, size_t n, struct buf *text,
+                           struct encoded_strings *out)
 {
     uint64_t count = cursor_varint(c);
     if (c->bad || count == 0 || count > n) {
         return false;
     }
     out->count = (size_t)count;
-    if (!get_sized(c, out) || !get_tagged_numbers(bytes_of(c->data, c->size), out->places, n)) {
+    if (!get_sized(c, text, out) ||
+        !get_tagged_numbers(bytes_of(c->data, c->size), out->places, n)) {
         return false;
     }
     struct whole_bounds b = column_loops()->bound_whole(0, out->places, n);
     return b.least >= 0 && (uint64_t)b.greatest < count;
 }
 
-bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n,
+bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n, struct buf *text,
                            struct encoded_strings *out)
 {
     CHECK(n > 0);
     CHECK(n <= N_MAX);
     struct cursor c = cursor_of(data);
     out->count = n;
-    out->has_places = encoding == ENCODING_DICTIONARY;
-    if (out->has_places) {
-        return get_dictionary(&c, n, out);
+    out->has_places = encoding == ENCODING_DICTIONARY || encoding == ENCODING_COMPRESSED_DICTIONARY;
+    switch (encoding) {
+    case ENCODING_STRINGS:
+        return get_sized(&c, NULL, out) && cursor_done(&c);
+    case ENCODING_DICTIONARY:
+        return get_dictionary(&c, n, NULL, out);
+    case ENCODING_COMPRESSED_STRINGS:
+        return text != NULL && get_sized(&c, text, out) && cursor_done(&c);
+    case ENCODING_COMPRESSED_DICTIONARY:
+        return text != NULL && get_dictionary(&c, n, text, out);
+    default:
+        return false;
     }
-    return encoding == ENCODING_STRINGS && get_sized(&c, out) && cursor_done(&c);
 }
 
-bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n)
+bool encoding_get_strings(uint8_t encoding, struct bytes data, struct buf *text,
+                          struct bytes *strings, size_t n)
 {
     struct encoded_strings s;
-    if (!encoding_open_strings(encoding, data, n, &s)) {
+    if (!encoding_open_strings(encoding, data, n, text, &s)) {
         return false;
     }
     struct bytes *listed = mem_array(s.count, sizeof *listed);

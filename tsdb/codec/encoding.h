@@ -8,6 +8,8 @@
  *   DELTAS      first zigzag varint | packed                  differences of the words
  *   DELTAS_2    first, first delta: zigzag varints | packed   differences of the differences
  *   SMALL_STEPS see small_steps.h                             differences, most in two bits
+ *   REPEATS     count varint | blob of numbers | packed
+ *               the distinct integers in order of appearance, then n positions among them
  *   DECIMAL     exponent u8 | exceptions varint | (gap varint | word u64) ... | numbers
  *               Doubles as m / 10^exponent. An exception (NaN, -0.0, too many digits) has
  *               its distance from the previous exception, and its word.
@@ -17,6 +19,8 @@
  *   STRINGS     sizes blob of numbers | bytes ...             n strings
  *   DICTIONARY  count varint | sizes blob of numbers | bytes ... | numbers
  *               the distinct strings in order of appearance, then n positions among them
+ *   COMPRESSED_STRINGS, COMPRESSED_DICTIONARY
+ *               the same, with a blob of compressed_text.h in place of the bytes
  *
  *   packed      see packing.h
  *   numbers     encoding u8, PLAIN to DELTAS_2 or SMALL_STEPS | its bytes
@@ -33,6 +37,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "tsdb/codec/decimal.h"
+#include "tsdb/codec/encoding_set.h"
 
 /* These numbers are stored in files. */
 enum encoding {
@@ -46,8 +51,11 @@ enum encoding {
     ENCODING_XOR = 7,
     ENCODING_SMALL_STEPS = 8,
     ENCODING_STRAND = 9,
+    ENCODING_REPEATS = 10,
     ENCODING_STRINGS = 16,
     ENCODING_DICTIONARY = 17,
+    ENCODING_COMPRESSED_STRINGS = 18,
+    ENCODING_COMPRESSED_DICTIONARY = 19,
 };
 
 /* The kind of values to encode. These numbers are stored in files. */
@@ -70,10 +78,9 @@ static inline enum decimal_kind encoding_decimal_kind(enum encoding_kind kind)
     return kind == ENCODING_OF_FLOATS ? DECIMAL_FLOAT : DECIMAL_DOUBLE;
 }
 
-/* Encodes 1 to LIMIT_BLOCK_ROWS_MAX words, and returns the chosen encoding. 'small_steps' permits
- * ENCODING_SMALL_STEPS, which needs part version 5. */
+/* Encodes 1 to LIMIT_BLOCK_ROWS_MAX words, and returns the chosen encoding. */
 enum encoding encoding_put_words(struct buf *out, const uint64_t *words, size_t n,
-                                 enum encoding_kind kind, bool small_steps);
+                                 enum encoding_kind kind, enum encoding_set set);
 /* Like encoding_put_words(), but uses the strand encoding (strand.h), which is usually smaller and
  * slower to decode. It needs part version 6. */
 enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t n,
@@ -81,21 +88,25 @@ enum encoding encoding_put_strand(struct buf *out, const uint64_t *words, size_t
 /* False: the bytes are not n words of that encoding. */
 bool encoding_get_words(uint8_t encoding, struct bytes data, uint64_t *words, size_t n);
 
-enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n);
-/* Decodes n strings, which point into 'data'. */
-bool encoding_get_strings(uint8_t encoding, struct bytes data, struct bytes *strings, size_t n);
+enum encoding encoding_put_strings(struct buf *out, const struct bytes *strings, size_t n,
+                                   enum encoding_set set);
+/* Decodes n strings, which point into 'data' or 'text', as with encoding_open_strings(). */
+bool encoding_get_strings(uint8_t encoding, struct bytes data, struct buf *text,
+                          struct bytes *strings, size_t n);
 
 /* A parsed string column: a list of strings and, for a dictionary, each value's position in the
  * list. */
 struct encoded_strings {
-    struct bytes bytes; /* the concatenated strings; points into the encoded data */
+    struct bytes bytes; /* the concatenated strings */
     size_t count;
     bool has_places; /* a dictionary; otherwise the list has each of the n values */
     uint64_t sizes[LIMIT_BLOCK_ROWS_MAX];
     uint64_t places[LIMIT_BLOCK_ROWS_MAX]; /* dictionary position of each value */
 };
 
-bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n,
+/* out->bytes points into 'data', or into 'text' if the strings are compressed. They then replace the
+ * contents of 'text'. Compressed strings are refused if 'text' is NULL. */
+bool encoding_open_strings(uint8_t encoding, struct bytes data, size_t n, struct buf *text,
                            struct encoded_strings *out);
 
 #endif

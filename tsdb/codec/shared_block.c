@@ -9,11 +9,27 @@
 enum {
     ROWS_FULL = 1024,
     VALUES_FULL = 16 * 1024,
-    STRINGS_SIZE_FULL = 128 * LIMIT_KIB,
-    /* Per-series limits, so that a block holds several series even of a very wide table. */
-    SERIES_VALUES_MAX = VALUES_FULL / 2,
-    SERIES_STRINGS_SIZE_MAX = STRINGS_SIZE_FULL / 8,
+    /* A reader of one series decodes the whole block, so a block of so many does not grow large. */
+    LARGE_SERIES_FULL = 64,
     EXTRA_COLUMNS = 2,
+};
+
+struct shared_limits {
+    size_t row_count;
+    size_t value_count;
+    size_t strings_size;
+};
+
+/* A block is full when it reaches one of these. The second entry is for large blocks. */
+static const struct shared_limits block_limits[] = {
+    {ROWS_FULL, VALUES_FULL, (size_t)128 * LIMIT_KIB},
+    {(size_t)2 * ROWS_FULL, (size_t)8 * VALUES_FULL, (size_t)512 * LIMIT_KIB},
+};
+
+/* Per-series limits, so that a block holds several series even of a very wide table. */
+static const struct shared_limits series_limits[] = {
+    {SHARED_SERIES_ROWS_MAX, VALUES_FULL / 2, (size_t)16 * LIMIT_KIB},
+    {SHARED_LARGE_SERIES_ROWS_MAX, (size_t)4 * VALUES_FULL, (size_t)256 * LIMIT_KIB},
 };
 
 void shared_rows_deinit(struct shared_rows *s)
@@ -23,17 +39,31 @@ void shared_rows_deinit(struct shared_rows *s)
     *s = (struct shared_rows){0};
 }
 
-bool shared_rows_accept(const struct rows *rows)
+bool shared_block_is_large(const struct table *t)
 {
-    if (rows->count > SHARED_SERIES_ROWS_MAX ||
-        rows->count * (rows->table->column_count - 1) > SERIES_VALUES_MAX) {
+    if (t->column_count - 1 <= VALUES_FULL / ROWS_FULL || !table_traits(t)->keeps_equal_times) {
+        return false;
+    }
+    for (size_t i = 1; i < t->column_count; i++) {
+        if (value_is_long(t->columns[i].type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool shared_rows_accept(const struct rows *rows, bool is_large)
+{
+    const struct shared_limits *most = &series_limits[is_large ? 1 : 0];
+    if (rows->count > most->row_count ||
+        rows->count * (rows->table->column_count - 1) > most->value_count) {
         return false;
     }
     size_t size = 0;
-    for (size_t i = 0; i < rows->count && rows->heap.size > SERIES_STRINGS_SIZE_MAX; i++) {
+    for (size_t i = 0; i < rows->count && rows->heap.size > most->strings_size; i++) {
         size += rows_string_size(rows, i);
     }
-    return size <= SERIES_STRINGS_SIZE_MAX;
+    return size <= most->strings_size;
 }
 
 void shared_rows_append(struct shared_rows *s, uint64_t series_id, const struct rows *rows)
@@ -47,15 +77,32 @@ void shared_rows_append(struct shared_rows *s, uint64_t series_id, const struct 
     }
 }
 
-bool shared_rows_are_full(const struct shared_rows *s)
+static bool reaches_limits(const struct rows *rows, const struct shared_limits *l)
+{
+    return rows->count >= l->row_count ||
+           rows->count * (rows->table->column_count - 1) >= l->value_count ||
+           rows->heap.size >= l->strings_size;
+}
+
+static size_t count_shared_series(const struct shared_rows *s)
+{
+    size_t count = 1;
+    for (size_t i = 1; i < s->rows.count; i++) {
+        count += s->series_ids[i] != s->series_ids[i - 1] ? 1 : 0;
+    }
+    return count;
+}
+
+bool shared_rows_are_full(const struct shared_rows *s, bool is_large)
 {
     const struct table *t = s->rows.table;
     if (table_has_row_ids(t) &&
         (s->rows.count >= rows_block_max(t) || s->rows.heap.size >= rows_block_heap_max(t))) {
         return true;
     }
-    return s->rows.count >= ROWS_FULL || s->rows.count * (t->column_count - 1) >= VALUES_FULL ||
-           s->rows.heap.size >= STRINGS_SIZE_FULL;
+    return reaches_limits(&s->rows, &block_limits[0]) &&
+           (!is_large || reaches_limits(&s->rows, &block_limits[1]) ||
+            count_shared_series(s) >= LARGE_SERIES_FULL);
 }
 
 size_t shared_rows_find(const struct shared_rows *s, uint64_t series_id)
@@ -113,13 +160,13 @@ static void close_view(struct rows *view)
     mem_free((void *)(uintptr_t)view->table);
 }
 
-void shared_block_encode(const struct shared_rows *s, bool small_steps, struct buf *out)
+void shared_block_encode(const struct shared_rows *s, enum encoding_set set, struct buf *out)
 {
     struct rows view = open_view(s);
     for (size_t i = 0; i < view.count; i++) {
         view.times[i] = (int64_t)i;
     }
-    block_encode(s->rows.table->id, &view, 0, view.count, small_steps, out);
+    block_encode(s->rows.table->id, &view, 0, view.count, set, out);
     close_view(&view);
 }
 
@@ -134,13 +181,13 @@ static bool is_in_order(const struct shared_rows *s)
 {
     const int64_t *times = s->rows.times;
     bool may_repeat = table_traits(s->rows.table)->keeps_equal_times;
+    size_t most = series_limits[may_repeat ? 1 : 0].row_count;
     bool good = true;
     for (size_t i = 1; i < s->rows.count; i++) {
         uint64_t before = s->series_ids[i - 1];
         bool follows = times[i - 1] < times[i] || (may_repeat && times[i - 1] == times[i]);
         good = good && (before < s->series_ids[i] || (before == s->series_ids[i] && follows));
-        good = good && (i < SHARED_SERIES_ROWS_MAX ||
-                        s->series_ids[i - SHARED_SERIES_ROWS_MAX] != s->series_ids[i]);
+        good = good && (i < most || s->series_ids[i - most] != s->series_ids[i]);
     }
     return good;
 }

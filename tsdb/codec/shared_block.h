@@ -19,7 +19,8 @@
 #define SHARED_TIME_ID (UINT32_MAX - 1)
 #define SHARED_SERIES_ID UINT32_MAX
 
-enum { SHARED_SERIES_ROWS_MAX = 63 }; /* most rows that one series may have in a shared block */
+/* The most rows that one series may have in a shared block, and in a large one. */
+enum { SHARED_SERIES_ROWS_MAX = 63, SHARED_LARGE_SERIES_ROWS_MAX = 511 };
 
 /* The rows of several series. The times ascend only within a series. */
 struct shared_rows {
@@ -29,16 +30,19 @@ struct shared_rows {
 };
 
 void shared_rows_deinit(struct shared_rows *s);
+/* Whether the table has large shared blocks from part version 7 on. That is a wide hypertable with
+ * strings, whose blocks would otherwise have few rows for a long head, and would compress badly. */
+bool shared_block_is_large(const struct table *t);
 /* Returns whether a series' rows are few enough for a shared block. 'rows' must have all columns of
  * its table. Like shared_rows_are_full(), this is part of the format. */
-bool shared_rows_accept(const struct rows *rows);
+bool shared_rows_accept(const struct rows *rows, bool is_large);
 /* Appends all rows of a series, whose id is higher than those before. */
 void shared_rows_append(struct shared_rows *s, uint64_t series_id, const struct rows *rows);
-bool shared_rows_are_full(const struct shared_rows *s);
+bool shared_rows_are_full(const struct shared_rows *s, bool is_large);
 /* The number of rows with a lower series id. */
 size_t shared_rows_find(const struct shared_rows *s, uint64_t series_id);
 
-void shared_block_encode(const struct shared_rows *s, bool small_steps, struct buf *out);
+void shared_block_encode(const struct shared_rows *s, enum encoding_set set, struct buf *out);
 /* Decodes the columns that s->rows was initialized with. ERR_CORRUPT, as block_decode(). */
 MUST_CHECK enum err_code shared_block_decode(const struct block_input *in, struct shared_rows *s,
                                              struct err *e);

@@ -36,13 +36,13 @@ void block_plan_encode(const struct block_plan *p, struct buf *out)
     size_t to = p->from + p->entry.row_count;
     switch (p->form) {
     case FORM_COLUMNS:
-        block_encode(p->entry.series_id, p->rows, p->from, to, p->has_small_steps, out);
+        block_encode(p->entry.series_id, p->rows, p->from, to, p->encodings, out);
         break;
     case FORM_STRANDS:
         block_encode_strands(p->entry.series_id, p->rows, p->from, to, out);
         break;
     case FORM_SHARED:
-        shared_block_encode(p->shared, p->has_small_steps, out);
+        shared_block_encode(p->shared, p->encodings, out);
         break;
     case FORM_BUNDLE:
         bundle_encode(p->shared, out);

@@ -11,7 +11,7 @@ enum block_form { FORM_COLUMNS, FORM_STRANDS, FORM_SHARED, FORM_BUNDLE, FORM_ENC
 /* A block that is to be written. It borrows its input. */
 struct block_plan {
     enum block_form form;
-    bool has_small_steps;
+    enum encoding_set encodings;
     uint64_t table_id;
     struct part_block entry;          /* for the part's index; it lacks the offset and the size */
     const struct rows *rows;          /* NULL for FORM_ENCODED */

@@ -94,9 +94,9 @@ static enum err_code check_header(const uint8_t b[PART_HEADER_SIZE], const struc
         return err_set(e, ERR_CORRUPT, "the header is damaged");
     }
     unsigned version = bytes_get_u16(b + 4);
-    if (version < PART_VERSION || version > PART_VERSION_BUNDLES) {
+    if (version < PART_VERSION || version > PART_VERSION_TEXT) {
         return err_set(e, ERR_UNSUPPORTED, "format version %u, this program knows %d to %d",
-                       version, PART_VERSION, PART_VERSION_BUNDLES);
+                       version, PART_VERSION, PART_VERSION_TEXT);
     }
     if (bytes_get_u16(b + 6) != vgroup_number(info->vgroup) ||
         bytes_get_u64(b + 8) != info->index_from || bytes_get_u64(b + 16) != info->index_until) {

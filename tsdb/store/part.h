@@ -13,8 +13,9 @@
  * cluster version 3. In it, a series of a hypertable may have several rows of one time, and they
  * may span blocks. It also adds the encoding of small_steps.h. Part version 6 needs cluster version
  * 4. In it, a shared block may be a bundle (bundle.h), and the other blocks of a table with the tag
- * __name__ have strands (strand.h). part_index.h describes the indexes, and part_source.h reads
- * rows.
+ * __name__ have strands (strand.h). Part version 7 needs cluster version 6. It adds compressed
+ * strings, a dictionary of integers (encoding.h) and large shared blocks. part_index.h describes
+ * the indexes, and part_source.h reads rows.
  *
  * A part holds the result of log entries index_from to index_until. The index ranges of a VGroup's
  * parts do not overlap. If two parts have a row of the same series and time, the part with the
@@ -55,6 +56,7 @@ enum {
     PART_VERSION_SHARED = 4,
     PART_VERSION_EQUAL_TIMES = 5,
     PART_VERSION_BUNDLES = 6,
+    PART_VERSION_TEXT = 7,
     PART_FOOTER_SIZE = 64,
     PART_CRC_AT = 60, /* offset of the checksum in the header and the footer */
     PART_NAME_SIZE = 64,

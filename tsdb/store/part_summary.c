@@ -199,7 +199,7 @@ enum err_code part_summary_decode(struct bytes encoded, uint64_t part_size,
     uint16_t part_version = cursor_u16(&in);
     if (is_summary && !in.bad &&
         (version != SUMMARY_VERSION || part_version < PART_VERSION ||
-         part_version > PART_VERSION_BUNDLES)) {
+         part_version > PART_VERSION_TEXT)) {
         return err_set(e, ERR_UNSUPPORTED,
                        "a cold part has summary version %u and part version %u, which this program "
                        "does not know; upgrade it",

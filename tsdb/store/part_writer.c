@@ -18,7 +18,7 @@
 enum { WAITING_VALUES_MAX = 1024 * 1024 };
 
 /* All shared blocks are also written when the buffers retain capacity for this many values from
- * earlier bundles. */
+ * earlier bundles and large blocks. */
 enum { KEPT_VALUES_MAX = 2 * WAITING_VALUES_MAX };
 
 /* Limits on bundling the series of tables that do not hold metrics. */
@@ -36,7 +36,7 @@ struct waiting {
     struct bundle_tally tally; /* all zero if the table uses no bundles */
     /* Series so far that are too long for a plain shared block but fit a bundle. */
     size_t long_count;
-    size_t kept_values;   /* values in the table's largest bundle so far */
+    size_t kept_values;   /* values in the table's largest bundle or large block so far */
     struct waiting *next; /* tables are listed in the order of their first series */
 };
 
@@ -147,11 +147,6 @@ void part_writer_set_version(struct part_writer *w, uint16_t version)
     put_header(w);
 }
 
-static bool has_small_steps(uint16_t version)
-{
-    return version >= PART_VERSION_EQUAL_TIMES;
-}
-
 /* Metrics are kept for a long time and rarely read, so small size matters more than fast scans. */
 static bool favours_size(uint16_t version, const struct table *t)
 {
@@ -159,12 +154,33 @@ static bool favours_size(uint16_t version, const struct table *t)
            table_find_tag(t, bytes_str("__name__"), 0) != SIZE_MAX;
 }
 
+static enum encoding_set encodings_of(uint16_t version, const struct table *t)
+{
+    if (version < PART_VERSION_TEXT) {
+        return version < PART_VERSION_EQUAL_TIMES ? ENCODINGS_BASIC : ENCODINGS_SMALL_STEPS;
+    }
+    /* A lookup in an ordinary table decodes a block for one row. */
+    return table_has_row_ids(t) ? ENCODINGS_LONG_TEXT : ENCODINGS_ALL;
+}
+
+/* Readers judge by a block's size whether it is too large to cache. So a row that far exceeds the
+ * limit on the strings of a block, and is alone in it, is not compressed. */
+static enum encoding_set choose_encodings(uint16_t version, const struct block_plan *p)
+{
+    const struct table *t = p->rows->table;
+    bool is_huge = version >= PART_VERSION_TEXT && p->entry.row_count == 1 &&
+                   rows_string_size(p->rows, p->from) > 2 * rows_block_heap_max(t);
+    return is_huge ? ENCODINGS_SMALL_STEPS : encodings_of(version, t);
+}
+
 bool part_writer_encodes_like(const struct part_writer *w, const struct part *p,
                               const struct table *t)
 {
     const struct part_indexes *x = part_indexes(p);
-    return x != NULL && has_small_steps(x->version) == has_small_steps(w->version) &&
-           favours_size(x->version, t) == favours_size(w->version, t);
+    return x != NULL && (favours_size(w->version, t)
+                             ? favours_size(x->version, t)
+                             : !favours_size(x->version, t) &&
+                                   encodings_of(x->version, t) == encodings_of(w->version, t));
 }
 
 /* Appends the block to w->pending, and adds it to the index, the row count and the extents. */
@@ -204,7 +220,9 @@ static enum err_code write_queued(struct part_writer *w, struct err *e)
 /* Queues the block, or writes it once no earlier block is queued. */
 static enum err_code add_block(struct part_writer *w, struct block_plan p, struct err *e)
 {
-    p.has_small_steps = has_small_steps(w->version);
+    if (p.rows != NULL) {
+        p.encodings = choose_encodings(w->version, &p);
+    }
     enum err_code code = ERR_OK;
     while (code == ERR_OK && !block_queue_push(w->queue, &p)) {
         struct block_plan oldest;
@@ -262,6 +280,11 @@ static size_t count_values(const struct rows *rows)
     return rows->count * (rows->table->column_count + 1) + rows->heap.size / sizeof(uint64_t);
 }
 
+static bool has_large_blocks(const struct part_writer *w, const struct table *t)
+{
+    return w->version >= PART_VERSION_TEXT && shared_block_is_large(t);
+}
+
 static void note_kept(struct part_writer *w, struct waiting *x)
 {
     size_t count = count_values(&x->shared.rows);
@@ -275,7 +298,7 @@ static enum err_code add_shared(struct part_writer *w, struct waiting *x, struct
 {
     struct shared_rows *s = &x->shared;
     enum block_form form = x->is_bundle ? FORM_BUNDLE : FORM_SHARED;
-    if (x->is_bundle) {
+    if (x->is_bundle || has_large_blocks(w, s->rows.table)) {
         note_kept(w, x);
     }
     x->is_bundle = false;
@@ -360,8 +383,9 @@ enum err_code part_writer_share(struct part_writer *w, uint64_t series_id, const
     bool has_bundles = w->version >= PART_VERSION_BUNDLES && bundle_suits(rows) &&
                        rows->column_count + 1 == rows->table->column_count;
     bool is_bundled = has_bundles && needs_bundle(w, rows);
+    bool is_large = has_large_blocks(w, rows->table);
     *taken = w->version >= PART_VERSION_SHARED && rows->count > 0 &&
-             (is_bundled || shared_rows_accept(rows));
+             (is_bundled || shared_rows_accept(rows, is_large));
     if (!*taken) {
         return ERR_OK;
     }
@@ -377,7 +401,7 @@ enum err_code part_writer_share(struct part_writer *w, uint64_t series_id, const
     if (w->waiting_values >= WAITING_VALUES_MAX || w->kept_values >= KEPT_VALUES_MAX) {
         return add_all_waiting(w, e);
     }
-    bool is_full = x->is_bundle ? bundle_is_full(&x->tally) : shared_rows_are_full(s);
+    bool is_full = x->is_bundle ? bundle_is_full(&x->tally) : shared_rows_are_full(s, is_large);
     return is_full ? add_shared(w, x, e) : ERR_OK;
 }
 

@@ -13,7 +13,7 @@ static void check_again(const struct rows *rows, const struct block_header *h, s
     struct rows decoded;
     struct block_header again;
     rows_init(&decoded, t, all_places, EXAMPLE_COLUMNS);
-    block_encode(h->series_id, rows, 0, rows->count, true, &b);
+    block_encode(h->series_id, rows, 0, rows->count, ENCODINGS_ALL, &b);
     const struct block_input in = {.block = buf_bytes(&b)};
     enum err_code code = block_decode(&in, &again, &decoded, NULL);
     CHECK(code == ERR_OK);

@@ -16,7 +16,7 @@ static void check_words(const uint64_t *words, size_t n, enum encoding_kind kind
     struct buf b = {0};
     for (unsigned i = 0; i < 2; i++) {
         buf_reset(&b);
-        enum encoding encoding = i == 0 ? encoding_put_words(&b, words, n, kind, true)
+        enum encoding encoding = i == 0 ? encoding_put_words(&b, words, n, kind, ENCODINGS_ALL)
                                         : encoding_put_strand(&b, words, n, kind);
         bool good = encoding_get_words((uint8_t)encoding, buf_bytes(&b), again, n);
         CHECK(good);
@@ -29,12 +29,14 @@ static void check_strings(const struct bytes *strings, size_t n)
 {
     static struct bytes again[LIMIT_BLOCK_ROWS_MAX];
     struct buf b = {0};
-    enum encoding encoding = encoding_put_strings(&b, strings, n);
-    bool good = encoding_get_strings((uint8_t)encoding, buf_bytes(&b), again, n);
+    struct buf text = {0};
+    enum encoding encoding = encoding_put_strings(&b, strings, n, ENCODINGS_ALL);
+    bool good = encoding_get_strings((uint8_t)encoding, buf_bytes(&b), &text, again, n);
     CHECK(good);
     for (size_t i = 0; i < n; i++) {
         CHECK(bytes_equal(again[i], strings[i]));
     }
+    buf_deinit(&text);
     buf_deinit(&b);
 }
 
@@ -57,9 +59,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         }
         check_words(words, n, kind);
     }
-    if (encoding_get_strings(encoding, rest, strings, n)) {
+    struct buf text = {0};
+    if (encoding_get_strings(encoding, rest, &text, strings, n)) {
         check_strings(strings, n);
     }
+    buf_deinit(&text);
     /* The same bytes as values. */
     n = rest.size / 8 < LIMIT_BLOCK_ROWS_MAX ? rest.size / 8 : LIMIT_BLOCK_ROWS_MAX;
     for (size_t i = 0; i < n; i++) {

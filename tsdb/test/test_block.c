@@ -44,7 +44,7 @@ TEST(block, rows_of_every_kind_come_back)
         size_t count = 1 + (size_t)random_below(&random, round == 0 ? LIMIT_BLOCK_ROWS_MAX : 40);
         add_random_rows(&rows, count, &random);
         struct buf b = {0};
-        block_encode(77, &rows, 0, count, true, &b);
+        block_encode(77, &rows, 0, count, ENCODINGS_ALL, &b);
         struct block_header h;
         REQUIRE_OK(decode(buf_bytes(&b), &h, &decoded));
         EXPECT(same_rows(&rows, &decoded));
@@ -73,7 +73,7 @@ TEST(block, a_part_of_the_rows_and_of_the_columns_can_be_taken)
     rows_init(&decoded, t, some, 2);
     add_random_rows(&rows, 100, &random);
     struct buf b = {0};
-    block_encode(1, &rows, 10, 60, true, &b);
+    block_encode(1, &rows, 10, 60, ENCODINGS_ALL, &b);
     struct block_header h;
     REQUIRE_OK(decode(buf_bytes(&b), &h, &decoded));
     EXPECT_UINT(decoded.count, 50);
@@ -109,7 +109,7 @@ static struct block_column column_of(struct table *t, uint32_t place, size_t cou
     rows_init(&rows, t, &place, 1);
     one_column(&rows, count, words, nulls);
     struct buf b = {0};
-    block_encode(1, &rows, 0, count, true, &b);
+    block_encode(1, &rows, 0, count, ENCODINGS_ALL, &b);
     struct block_header h;
     struct block_column *columns = NULL;
     const struct block_input in = {.block = buf_bytes(&b)};
@@ -188,7 +188,7 @@ TEST(block, every_changed_bit_is_noticed)
     rows_init(&decoded, t, all_places, EXAMPLE_COLUMNS);
     add_random_rows(&rows, 12, &random);
     struct buf b = {0};
-    block_encode(1, &rows, 0, 12, true, &b);
+    block_encode(1, &rows, 0, 12, ENCODINGS_ALL, &b);
     struct block_header h;
     for (size_t i = 0; i < b.size; i++) {
         for (unsigned bit = 0; bit < 8; bit++) {
@@ -220,7 +220,7 @@ TEST(block, changed_bytes_with_a_right_checksum_are_decoded_safely)
     add_random_rows(&rows, 30, &random);
     struct buf good = {0};
     struct buf b = {0};
-    block_encode(1, &rows, 0, 30, true, &good);
+    block_encode(1, &rows, 0, 30, ENCODINGS_ALL, &good);
     struct block_header h;
     unsigned refused = 0;
     for (int round = 0; round < 20000; round++) {
@@ -249,7 +249,7 @@ TEST(block, a_newer_version_is_refused_as_such)
     rows_init(&rows, t, all_places, 4);
     add_random_rows(&rows, 3, &random);
     struct buf b = {0};
-    block_encode(1, &rows, 0, 3, true, &b);
+    block_encode(1, &rows, 0, 3, ENCODINGS_ALL, &b);
     b.data[12] = BLOCK_VERSION_EQUAL_TIMES + 1;
     repair_head(&b);
     const struct block_input in = {.block = buf_bytes(&b)};
@@ -274,7 +274,7 @@ TEST(block, columns_that_the_block_does_not_have_are_null)
     rows_init(&decoded, t, all_places, 4);
     one_column(&rows, 3, words, NULL);
     struct buf b = {0};
-    block_encode(1, &rows, 0, 3, true, &b);
+    block_encode(1, &rows, 0, 3, ENCODINGS_ALL, &b);
     struct block_header h;
     REQUIRE_OK(decode(buf_bytes(&b), &h, &decoded));
     for (size_t i = 0; i < 3; i++) {

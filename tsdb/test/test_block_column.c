@@ -49,7 +49,7 @@ static void add_block(struct random *r, struct rows *want, struct rows *got)
         }
     }
     struct buf block = {0};
-    block_encode(1, &rows, 0, rows.count, true, &block);
+    block_encode(1, &rows, 0, rows.count, ENCODINGS_ALL, &block);
     append_chosen(buf_bytes(&block), &choice, got);
     buf_deinit(&block);
     rows_deinit(&rows);
@@ -89,7 +89,7 @@ static size_t heap_size_of(size_t string_size, bool shares_strings)
         rows.columns[0].words[rows.count] = rows_put_string(&rows, bytes_of(letters, string_size));
     }
     struct buf block = {0};
-    block_encode(1, &rows, 0, rows.count, true, &block);
+    block_encode(1, &rows, 0, rows.count, ENCODINGS_ALL, &block);
     append_chosen(buf_bytes(&block), &(struct block_choice){.shares_strings = shares_strings},
                   &got);
     size_t size = got.heap.size;

@@ -57,7 +57,7 @@ static struct part_info write_part(size_t thread_count, uint16_t version, bool f
 
 TEST(block_queue, the_bytes_of_a_part_do_not_depend_on_the_threads)
 {
-    for (unsigned version = PART_VERSION; version <= PART_VERSION_BUNDLES; version++) {
+    for (unsigned version = PART_VERSION; version <= PART_VERSION_TEXT; version++) {
         struct part_info serial = write_part(0, (uint16_t)version, true);
         struct part_info parallel = write_part(version, (uint16_t)version, true);
         EXPECT(serial.row_count > 0);

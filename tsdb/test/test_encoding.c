@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "testkit/test.h"
+#include "tsdb/test/web_text.h"
 
 enum { N_MAX = LIMIT_BLOCK_ROWS_MAX };
 
@@ -17,7 +18,7 @@ static uint64_t decoded[N_MAX];
 static size_t round_trip(size_t n, enum encoding_kind kind, enum encoding *encoding)
 {
     struct buf b = {0};
-    *encoding = encoding_put_words(&b, words, n, kind, true);
+    *encoding = encoding_put_words(&b, words, n, kind, ENCODINGS_ALL);
     memset(decoded, 0xaa, n * sizeof decoded[0]);
     uint8_t *copy = mem_dup(b.data, b.size); /* so that a read beyond it is seen */
     EXPECT(encoding_get_words((uint8_t)*encoding, bytes_of(copy, b.size), decoded, n));
@@ -89,7 +90,8 @@ TEST(encoding, a_slow_walk_takes_small_steps_only_where_they_are_allowed)
     EXPECT(round_trip(4000, ENCODING_OF_NUMBERS, &encoding) < 4000 / 4 + 500 / 4 + 20);
     EXPECT_INT(encoding, ENCODING_SMALL_STEPS);
     struct buf b = {0};
-    EXPECT_INT(encoding_put_words(&b, words, 4000, ENCODING_OF_NUMBERS, false), ENCODING_DELTAS);
+    EXPECT_INT(encoding_put_words(&b, words, 4000, ENCODING_OF_NUMBERS, ENCODINGS_BASIC),
+               ENCODING_DELTAS);
     EXPECT(b.size > 4000 * 3 / 8);
     for (size_t i = 0; i < 4000; i++) {
         words[i] = double_word((double)words[i] / 10);
@@ -227,7 +229,8 @@ TEST(encoding, bytes_are_as_documented)
     words[1] = 2;
     words[2] = 3;
     words[3] = 9;
-    EXPECT_INT(encoding_put_words(&b, words, 4, ENCODING_OF_NUMBERS, false), ENCODING_OFFSETS);
+    EXPECT_INT(encoding_put_words(&b, words, 4, ENCODING_OF_NUMBERS, ENCODINGS_BASIC),
+               ENCODING_OFFSETS);
     static const uint8_t offsets[] = {4, 3, 0, 0x43, 0x0e};
     EXPECT_UINT(b.size, sizeof offsets);
     EXPECT_MEM(b.data, offsets, sizeof offsets);
@@ -235,7 +238,8 @@ TEST(encoding, bytes_are_as_documented)
     for (size_t i = 0; i < 40; i++) {
         words[i] = 1000 * i + (i >= 3 ? 100000 : 0);
     }
-    EXPECT_INT(encoding_put_words(&b, words, 40, ENCODING_OF_NUMBERS, false), ENCODING_DELTAS);
+    EXPECT_INT(encoding_put_words(&b, words, 40, ENCODING_OF_NUMBERS, ENCODINGS_BASIC),
+               ENCODING_DELTAS);
     /* first 0, base 1000, width 0, one exception at the third delta, 100000 more */
     static const uint8_t deltas[] = {0, 0xd0, 0x0f, 0, 1, 2, 0xc0, 0x9a, 0x0c};
     EXPECT_UINT(b.size, sizeof deltas);
@@ -245,7 +249,8 @@ TEST(encoding, bytes_are_as_documented)
         words[i] = double_word((double)(11 + i) / 10);
     }
     words[2] = 0x8000000000000000;
-    EXPECT_INT(encoding_put_words(&b, words, 5, ENCODING_OF_DOUBLES, false), ENCODING_DECIMAL);
+    EXPECT_INT(encoding_put_words(&b, words, 5, ENCODING_OF_DOUBLES, ENCODINGS_BASIC),
+               ENCODING_DECIMAL);
     /* exponent 1, one exception at 2, numbers 11 12 12 14 15 as offsets of 3 bits */
     static const uint8_t decimals[] = {1, 1, 2, 0, 0, 0, 0, 0, 0, 0, 0x80, 2, 22, 3, 0, 0x48, 0x46};
     EXPECT_UINT(b.size, sizeof decimals);
@@ -267,14 +272,16 @@ static size_t string_round_trip(const struct bytes *strings, size_t n, enum enco
 {
     static struct bytes out[N_MAX];
     struct buf b = {0};
-    enum encoding encoding = encoding_put_strings(&b, strings, n);
+    struct buf text = {0};
+    enum encoding encoding = encoding_put_strings(&b, strings, n, ENCODINGS_ALL);
     EXPECT_INT(encoding, want);
-    EXPECT(encoding_get_strings((uint8_t)encoding, buf_bytes(&b), out, n));
+    EXPECT(encoding_get_strings((uint8_t)encoding, buf_bytes(&b), &text, out, n));
     EXPECT(same_strings(strings, out, n));
-    EXPECT(!encoding_get_strings((uint8_t)encoding, bytes_of(b.data, b.size - 1), out, n));
+    EXPECT(!encoding_get_strings((uint8_t)encoding, bytes_of(b.data, b.size - 1), &text, out, n));
     size_t size = b.size;
     buf_put_u8(&b, 0);
-    EXPECT(!encoding_get_strings((uint8_t)encoding, buf_bytes(&b), out, n));
+    EXPECT(!encoding_get_strings((uint8_t)encoding, buf_bytes(&b), &text, out, n));
+    buf_deinit(&text);
     buf_deinit(&b);
     return size;
 }
@@ -302,11 +309,73 @@ TEST(encoding, repeated_strings_become_a_dictionary)
     (void)string_round_trip(strings, 1, ENCODING_STRINGS);
 }
 
+static enum encoding choice_for_strings(const struct bytes *strings, size_t n,
+                                        enum encoding_set set)
+{
+    struct buf b = {0};
+    enum encoding encoding = encoding_put_strings(&b, strings, n, set);
+    buf_deinit(&b);
+    return encoding;
+}
+
+TEST(encoding, long_strings_are_compressed_if_the_set_allows_it)
+{
+    enum { COUNT = 300 };
+    struct buf texts[COUNT] = {{0}};
+    struct bytes strings[COUNT];
+    for (size_t i = 0; i < COUNT; i++) {
+        put_web_address(&texts[i], i);
+        strings[i] = buf_bytes(&texts[i]);
+    }
+    EXPECT(string_round_trip(strings, COUNT, ENCODING_COMPRESSED_STRINGS) / COUNT < 20);
+    (void)string_round_trip(strings, 4, ENCODING_STRINGS);
+    EXPECT_INT(choice_for_strings(strings, COUNT, ENCODINGS_SMALL_STEPS), ENCODING_STRINGS);
+    EXPECT_INT(choice_for_strings(strings, COUNT, ENCODINGS_LONG_TEXT),
+               ENCODING_COMPRESSED_STRINGS);
+    for (size_t i = 0; i < COUNT; i++) {
+        strings[i].size = i % 2 * 63;
+    }
+    (void)string_round_trip(strings, COUNT, ENCODING_COMPRESSED_DICTIONARY);
+    EXPECT_INT(choice_for_strings(strings, COUNT, ENCODINGS_LONG_TEXT), ENCODING_DICTIONARY);
+    for (size_t i = 0; i < COUNT; i++) {
+        buf_deinit(&texts[i]);
+    }
+}
+
+TEST(encoding, noise_is_not_compressed)
+{
+    struct random random = random_seeded(1);
+    for (size_t i = 0; i < N_MAX; i++) {
+        words[i] = random_u64(&random);
+    }
+    (void)string_round_trip(&(struct bytes){(uint8_t *)words, sizeof words}, 1, ENCODING_STRINGS);
+}
+
+TEST(encoding, random_ids_that_repeat_are_stored_once)
+{
+    enum { IDS = 256 };
+    struct random random = random_seeded(1);
+    for (size_t i = 0; i < N_MAX; i++) {
+        words[i] = i < IDS ? random_u64(&random) : words[random_below(&random, IDS)];
+    }
+    enum encoding encoding = ENCODING_PLAIN;
+    EXPECT_UINT(round_trip(N_MAX, ENCODING_OF_NUMBERS, &encoding), 5 + IDS * 8 + 3 + N_MAX);
+    EXPECT_INT(encoding, ENCODING_REPEATS);
+    (void)round_trip(IDS + IDS / 4, ENCODING_OF_NUMBERS, &encoding);
+    EXPECT_INT(encoding, ENCODING_PLAIN);
+
+    uint8_t data[] = {1, 2, ENCODING_CONSTANT, 14, 0, 1, 0, 0};
+    EXPECT(encoding_get_words(ENCODING_REPEATS, bytes_of(data, sizeof data), decoded, 2));
+    EXPECT_UINT(decoded[1], 7);
+    data[7] = 2; /* the second position is beyond the only id */
+    EXPECT(!encoding_get_words(ENCODING_REPEATS, bytes_of(data, sizeof data), decoded, 2));
+}
+
 TEST(encoding, bytes_that_are_no_encoding_are_refused)
 {
     struct random random = random_seeded(4);
     static struct bytes strings[N_MAX];
-    static const uint8_t encodings[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 15, 16, 17, 18, 255};
+    static const uint8_t encodings[] = {0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 15, 16, 17, 18, 255};
     for (int round = 0; round < 20000; round++) {
         uint8_t bytes[64];
         size_t size = (size_t)random_below(&random, sizeof bytes + 1);
@@ -316,10 +385,10 @@ TEST(encoding, bytes_that_are_no_encoding_are_refused)
         uint8_t *copy = mem_dup(bytes, size); /* so that a read beyond it is seen */
         uint8_t encoding = encodings[random_below(&random, sizeof encodings)];
         size_t n = 1 + (size_t)random_below(&random, 20);
-        bool known = encoding <= 9 || encoding == 16 || encoding == 17;
+        bool known = encoding <= 10 || encoding == 16 || encoding == 17;
         bool good = encoding_get_words(encoding, bytes_of(copy, size), decoded, n);
         EXPECT(known || !good);
-        good = encoding_get_strings(encoding, bytes_of(copy, size), strings, n);
+        good = encoding_get_strings(encoding, bytes_of(copy, size), NULL, strings, n);
         EXPECT(encoding >= 16 || !good);
         mem_free(copy);
     }

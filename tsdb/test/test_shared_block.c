@@ -21,7 +21,7 @@ TEST(shared_block, returns_the_rows_of_each_series)
         add_random_rows(&want[i], 1 + i % 5, &r);
         shared_rows_append(&in, 10 + 3 * i, &want[i]);
     }
-    shared_block_encode(&in, true, &block);
+    shared_block_encode(&in, ENCODINGS_ALL, &block);
     const struct block_input input = {.block = buf_bytes(&block)};
     REQUIRE_OK(shared_block_decode(&input, &out, NULL));
     for (size_t i = 0; i < SERIES; i++) {
@@ -34,7 +34,7 @@ TEST(shared_block, returns_the_rows_of_each_series)
     }
 
     buf_reset(&block);
-    block_encode(1, &want[0], 0, want[0].count, true, &block);
+    block_encode(1, &want[0], 0, want[0].count, ENCODINGS_ALL, &block);
     const struct block_input ordinary = {.block = buf_bytes(&block)};
     EXPECT_ERR(shared_block_decode(&ordinary, &out, NULL), ERR_CORRUPT);
     for (size_t i = 0; i < SERIES; i++) {
