@@ -95,9 +95,19 @@ bool utf8_is_valid(struct bytes text)
 /* Each character has exactly one byte that is not a continuation byte. */
 size_t utf8_count(struct bytes text)
 {
-    size_t count = 0;
-    for (size_t i = 0; i < text.size; i++) {
-        count += (text.data[i] & 0xc0) != 0x80 ? 1 : 0;
+    static const uint64_t ones = UINT64_C(0x0101010101010101);
+    if (text.size >= 2 * sizeof(uint64_t) && is_ascii(text)) {
+        return text.size;
+    }
+    size_t count = text.size;
+    size_t i = 0;
+    for (; i + sizeof(uint64_t) <= text.size; i += sizeof(uint64_t)) {
+        uint64_t word = 0;
+        memcpy(&word, text.data + i, sizeof word);
+        count -= (word >> 7 & ~word >> 6 & ones) * ones >> 56;
+    }
+    for (; i < text.size; i++) {
+        count -= (text.data[i] & 0xc0) == 0x80 ? 1 : 0;
     }
     return count;
 }

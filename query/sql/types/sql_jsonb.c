@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/text/json_text.h"
 #include "sql/core/sql_guard.h"
+#include "sql/types/jsonb_members.h"
 #include "sql/types/sql_json.h"
 #include "sql/types/sql_numeric.h"
 
@@ -239,7 +240,7 @@ static int compare_values(struct bytes a, struct bytes b)
     int order = sign_of(sql_json_member_count(a) - sql_json_member_count(b));
     struct json_members x = {.text = a};
     struct json_members y = {.text = b};
-    while (order == 0 && json_reader_next(&x) && json_reader_next(&y)) {
+    while (order == 0 && sql_jsonb_next(&x) && sql_jsonb_next(&y)) {
         order = kind == SQL_JSON_OBJECT ? compare_strings(x.key, y.key) : 0;
         if (order == 0) {
             order = compare_values(x.value, y.value);
@@ -264,7 +265,7 @@ uint64_t sql_jsonb_hash(struct bytes value)
         return hash64(kind == SQL_JSON_NUMBER ? without_trailing_zeros(value) : value);
     }
     uint64_t hash = kind;
-    for (struct json_members m = {.text = value}; json_reader_next(&m);) {
+    for (struct json_members m = {.text = value}; sql_jsonb_next(&m);) {
         uint8_t words[24];
         bytes_put_u64(words, hash);
         bytes_put_u64(words + 8, kind == SQL_JSON_OBJECT ? hash64(m.key) : 0);
@@ -280,7 +281,7 @@ static bool contains(struct bytes whole, struct bytes part);
 
 static bool any_item_contains(struct bytes array, struct bytes part)
 {
-    for (struct json_members m = {.text = array}; json_reader_next(&m);) {
+    for (struct json_members m = {.text = array}; sql_jsonb_next(&m);) {
         if (contains(m.value, part)) {
             return true;
         }
@@ -292,7 +293,7 @@ static bool any_item_contains(struct bytes array, struct bytes part)
  * the previous key. */
 static bool seek_key(struct json_members *m, struct bytes key)
 {
-    while (json_reader_next(m)) {
+    while (sql_jsonb_next(m)) {
         if (bytes_equal(m->key, key)) {
             return true;
         }
@@ -303,11 +304,14 @@ static bool seek_key(struct json_members *m, struct bytes key)
 static bool contains(struct bytes whole, struct bytes part)
 {
     enum sql_json_kind kind = sql_json_kind_of(whole);
+    if (kind == SQL_JSON_STRING) { /* a string has only one normal form */
+        return bytes_equal(whole, part);
+    }
     if (kind < SQL_JSON_ARRAY || kind != sql_json_kind_of(part)) {
         return compare_values(whole, part) == 0;
     }
     struct json_members have = {.text = whole};
-    for (struct json_members want = {.text = part}; json_reader_next(&want);) {
+    for (struct json_members want = {.text = part}; sql_jsonb_next(&want);) {
         bool found = kind == SQL_JSON_ARRAY
                          ? any_item_contains(whole, want.value)
                          : seek_key(&have, want.key) && contains(have.value, want.value);

@@ -3,6 +3,7 @@
 #include "sql/core/sql_guard.h"
 #include "sql/functions/json/sql_json_values.h"
 #include "sql/functions/sql_cast.h"
+#include "sql/types/jsonb_members.h"
 #include "sql/types/sql_text.h"
 #include "tsdb/metrics/metric_labels.h"
 
@@ -41,10 +42,23 @@ static bool return_part(struct sql_call *call, struct bytes part)
     return return_datum(call, sql_json_datum(call->arena, call->result_type, part));
 }
 
+/* These two take a part of the call's first argument. */
+static struct bytes field_of(const struct sql_call *call, struct bytes value, struct bytes key)
+{
+    return call->types[0] == SQL_JSONB && sql_jsonb_is_plain(key)
+               ? sql_jsonb_field(value, key)
+               : sql_json_field(call->context, value, key);
+}
+
+static struct bytes item_of(const struct sql_call *call, struct bytes value, int64_t index)
+{
+    return call->types[0] == SQL_JSONB && index >= 0 ? sql_jsonb_item(value, (size_t)index)
+                                                     : sql_json_item(value, index);
+}
+
 static bool field(struct sql_call *call)
 {
-    return return_part(call,
-                       sql_json_field(call->context, sql_json_arg(call, 0), sql_text_arg(call, 1)));
+    return return_part(call, field_of(call, sql_json_arg(call, 0), sql_text_arg(call, 1)));
 }
 
 static bool item(struct sql_call *call)
@@ -54,7 +68,7 @@ static bool item(struct sql_call *call)
     /* In PostgreSQL a jsonb scalar is also an array of one item. */
     bool is_own_item = call->types[0] == SQL_JSONB && sql_json_kind_of(value) < SQL_JSON_ARRAY &&
                        (index == 0 || index == -1);
-    return return_part(call, is_own_item ? value : sql_json_item(value, index));
+    return return_part(call, is_own_item ? value : item_of(call, value, index));
 }
 
 /* Extracts the value at a path, which is given as a text array or as the remaining arguments. */
@@ -70,8 +84,8 @@ static bool follow_path(struct sql_call *call)
         }
         int64_t index = 0;
         value = value.data[0] == '[' && sql_json_index(call->arena, *steps[i].text, &index)
-                    ? sql_json_item(value, index)
-                    : sql_json_field(call->context, value, *steps[i].text);
+                    ? item_of(call, value, index)
+                    : field_of(call, value, *steps[i].text);
     }
     return return_part(call, value);
 }
@@ -187,7 +201,7 @@ static bool has_string(struct sql_context *c, struct bytes value, struct bytes t
 {
     enum sql_json_kind kind = sql_json_kind_of(value);
     bool found = sql_json_string_is(c, value, text);
-    for (struct json_members m = {.text = value}; !found && json_reader_next(&m);) {
+    for (struct json_members m = {.text = value}; !found && sql_jsonb_next(&m);) {
         found = sql_json_string_is(c, kind == SQL_JSON_OBJECT ? m.key : m.value, text);
     }
     return found;

@@ -73,6 +73,9 @@ struct sql_datum sql_json_datum(struct sql_arena *a, enum sql_type type, struct 
     if (type != SQL_TEXT || part.data[0] != '"') {
         return (struct sql_datum){.value = sql_text_ref(a, part)};
     }
+    if (!bytes_has(part, '\\')) {
+        return (struct sql_datum){.value = sql_text_ref(a, bytes_of(part.data + 1, part.size - 2))};
+    }
     struct buf text = {0};
     sql_json_unquote(a->context, part, &text);
     union sql_value value = sql_text(a, buf_bytes(&text));

@@ -12,7 +12,8 @@
 
 static inline struct bytes sql_json_arg(const struct sql_call *call, size_t index)
 {
-    return json_reader_trim(sql_text_arg(call, index));
+    struct bytes text = sql_text_arg(call, index);
+    return call->types[index] == SQL_JSONB ? text : json_reader_trim(text);
 }
 
 /* Appends the JSON form of a value that is neither an array nor a record. */
@@ -31,7 +32,7 @@ bool sql_json_string_is(struct sql_context *c, struct bytes part, struct bytes t
 /* Reads a step of a path as the index of an item. */
 bool sql_json_index(struct sql_arena *a, struct bytes step, int64_t *out);
 /* Converts the JSON value 'part' to json, jsonb or text. As text, a string loses its quotes and
- * JSON null becomes SQL null. */
+ * JSON null becomes SQL null. The result may point into 'part'. */
 struct sql_datum sql_json_datum(struct sql_arena *a, enum sql_type type, struct bytes part);
 
 /* Appends 'before', a key and a scalar value. For aggregates that return a JSON object. */

@@ -79,6 +79,15 @@ static bool matches(struct sql_call *call, struct match m)
 enum { PLAIN_PATTERN_SIZE_MAX = 64 };
 
 typedef uint8_t eight_bytes __attribute__((vector_size(8)));
+typedef uint8_t sixteen_bytes __attribute__((vector_size(16)));
+typedef uint64_t two_words __attribute__((vector_size(16)));
+
+static inline sixteen_bytes sixteen_at(const uint8_t *data)
+{
+    sixteen_bytes loaded;
+    memcpy(&loaded, data, sizeof loaded);
+    return loaded;
+}
 
 /* The literal pieces before, between and after the % signs. They can be searched bytewise, because
  * UTF-8 matches only at character boundaries. */
@@ -124,11 +133,34 @@ static uint64_t find_candidates(const uint8_t *places, struct bytes part)
     return le64toh((uint64_t)((firsts == part.data[0]) & (lasts == part.data[part.size - 1]) & 1));
 }
 
+/* Whether the first, the middle and the last byte of 'part' may match at a position in [first, end).
+ * It rejects most texts without a branch on their bytes. */
+static bool may_have_part(const uint8_t *data, size_t first, size_t end, struct bytes part)
+{
+    enum { STEP = sizeof(sixteen_bytes) };
+    if (end < STEP) {
+        return true;
+    }
+    size_t middle = part.size / 2;
+    size_t last = part.size - 1;
+    two_words hits = {0};
+    for (; first < end; first += STEP) {
+        const uint8_t *at = data + (first < end - STEP ? first : end - STEP);
+        hits |= (two_words)((sixteen_at(at) == part.data[0]) &
+                            (sixteen_at(at + middle) == part.data[middle]) &
+                            (sixteen_at(at + last) == part.data[last]));
+    }
+    return (hits[0] | hits[1]) != 0;
+}
+
 /* Finds the next occurrence of the non-empty 'part' from *at on, and moves *at past it. */
 static bool find_part(struct bytes text, size_t *at, struct bytes part)
 {
     enum { STEP = sizeof(eight_bytes) };
     size_t end = text.size >= part.size ? text.size - part.size + 1 : 0;
+    if (!may_have_part(text.data, *at, end, part)) {
+        return false;
+    }
     for (size_t i = *at; end < STEP && i < end; i++) {
         if (has_part_at(text, i, part)) {
             *at = i + part.size;

@@ -382,6 +382,14 @@ bool sql_regex_test(struct sql_regex *r, struct bytes text)
                                                   : result);
 }
 
+/* Whether PostgreSQL may prefer another end to that which backtracking has found. No match is longer
+ * than one that reaches the end of the text. */
+static bool may_have_better_end(const struct sql_regex *r, struct bytes text)
+{
+    return r->syntax.ambiguous && !r->syntax.refers &&
+           (r->syntax.shortest || sql_regex_group(r, 0).end < text.size);
+}
+
 bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from)
 {
     if (r->piece_count > 0) {
@@ -391,7 +399,7 @@ bool sql_regex_find(struct sql_regex *r, struct bytes text, size_t from)
     int result = backtrack(r, text, from, SQL_NOT_FOUND);
     if (needs_automaton(r, result)) {
         result = run_automaton(r, text, from, options);
-    } else if (result >= 0 && r->syntax.ambiguous && !r->syntax.refers) {
+    } else if (result >= 0 && may_have_better_end(r, text)) {
         result = run_automaton(r, text, sql_regex_group(r, 0).first, options | PCRE2_ANCHORED);
     } else {
         return is_match(r, result);

@@ -82,12 +82,20 @@ static bool concat(struct sql_call *call)
 }
 
 /* 'variant' is 1 for octet_length(), 8 for bit_length(), and 0 to count characters. */
-static bool length(struct sql_call *call)
+static bool lengths(struct sql_call *call, const union sql_value *const *args, size_t count,
+                    union sql_value *results)
 {
-    struct bytes text = sql_text_arg(call, 0);
     int64_t per_byte = call->function->variant;
-    return sql_return_integer(call,
-                              per_byte > 0 ? per_byte * (int64_t)text.size : length_of(call, text));
+    for (size_t i = 0; i < count; i++) {
+        struct bytes text = *args[0][i].text;
+        if (i > 0 && args[0][i].text == args[0][i - 1].text) {
+            results[i] = results[i - 1];
+        } else {
+            results[i].integer =
+                per_byte > 0 ? per_byte * (int64_t)text.size : length_of(call, text);
+        }
+    }
+    return true;
 }
 
 static bool check_count(struct sql_call *call, int64_t count)
@@ -357,9 +365,10 @@ static bool string_to_table(struct sql_call *call)
 
 /* The entries that are the same for text and bytea. */
 #define STRING(type)                                                                               \
-    {"||", type, {type, type}, .call = concatenate}, {"length", SQL_INT4, {type}, .call = length}, \
-        {"octet_length", SQL_INT4, {type}, length, .variant = 1},                                  \
-        {"bit_length", SQL_INT4, {type}, length, .variant = 8},                                    \
+    {"||", type, {type, type}, .call = concatenate},                                               \
+        {"length", SQL_INT4, {type}, .kernel = lengths},                                           \
+        {"octet_length", SQL_INT4, {type}, .kernel = lengths, .variant = 1},                       \
+        {"bit_length", SQL_INT4, {type}, .kernel = lengths, .variant = 8},                         \
         {"substring", type, {type, SQL_INT4}, .call = substring},                                  \
         {"substring", type, {type, SQL_INT4, SQL_INT4}, .call = substring},                        \
         {"substr", type, {type, SQL_INT4}, .call = substring},                                     \
@@ -386,9 +395,9 @@ static const struct sql_function functions[] = {
     {"||", SQL_TEXT, {SQL_ANY, SQL_TEXT}, .call = concatenate},
     {"concat", SQL_TEXT, {SQL_ANY}, concat, ANY_COUNT, .variant = 0},
     {"concat_ws", SQL_TEXT, {SQL_TEXT, SQL_ANY}, concat, ANY_COUNT, .variant = 1},
-    {"octet_length", SQL_INT4, {SQL_BPCHAR}, length, .variant = 1},
-    {"char_length", SQL_INT4, {SQL_TEXT}, .call = length},
-    {"character_length", SQL_INT4, {SQL_TEXT}, .call = length},
+    {"octet_length", SQL_INT4, {SQL_BPCHAR}, .kernel = lengths, .variant = 1},
+    {"char_length", SQL_INT4, {SQL_TEXT}, .kernel = lengths},
+    {"character_length", SQL_INT4, {SQL_TEXT}, .kernel = lengths},
     {"left", SQL_TEXT, {SQL_TEXT, SQL_INT4}, left_or_right, .variant = LEFT},
     {"right", SQL_TEXT, {SQL_TEXT, SQL_INT4}, left_or_right, .variant = RIGHT},
     {"repeat", SQL_TEXT, {SQL_TEXT, SQL_INT4}, .call = repeat},
