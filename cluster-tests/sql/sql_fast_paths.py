@@ -52,6 +52,9 @@ PLANNED = {
                     " GROUP BY 1, 2 ORDER BY 1, 2",
     "shared_conditions": "WITH w AS (SELECT k, sum(id) n FROM big GROUP BY k)"
                          " SELECT a.n, b.n FROM w a, w b WHERE a.k = 1 AND b.k = 2",
+    "shifted_sums": "SELECT sum(k + 1), sum(k + 2), sum(k - 3) FROM big",
+    "semi_joins": "SELECT count(DISTINCT a.k) FROM small a JOIN small b"
+                  " ON a.name = b.name AND a.brand <> b.brand",
 }
 QUERIES = [
     *PLANNED.values(),
@@ -60,6 +63,7 @@ QUERIES = [
     "SELECT count(*) FROM small a JOIN small b ON a.k = b.k OR a.name = b.name",
     "SELECT sum(cardinality(ARRAY(SELECT 1 FROM small t WHERE t.k = s.k OR t.name = s.name)))"
     " FROM small s",
+    "SELECT id / 2, avg(k) FROM big GROUP BY 1 ORDER BY sum(k) DESC, 1 LIMIT 3",
     "SELECT id FROM big ORDER BY day, id",
     "SELECT host, min(v), count(v) FROM m GROUP BY 1 ORDER BY 1",
     "SELECT sum(value) FROM samples WHERE labels::jsonb ->> 'pod' = 'p3'",

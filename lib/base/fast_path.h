@@ -27,6 +27,11 @@
     X(TOP_ROWS, "top_rows")                                                                        \
     X(EARLY_GROUPS, "early_groups")                                                                \
     X(SHARED_CONDITIONS, "shared_conditions")                                                      \
+    X(SHIFTED_SUMS, "shifted_sums")                                                                \
+    X(SEMI_JOINS, "semi_joins")                                                                    \
+    X(CONSTANT_ARGUMENTS, "constant_arguments")                                                    \
+    X(LAST_MERGE, "last_merge")                                                                    \
+    X(TOP_GROUPS, "top_groups")                                                                    \
     X(DAY_RESULTS, "day_results")                                                                  \
     X(REPEATS, "repeats")                                                                          \
     X(SHARED_TEXTS, "shared_texts")                                                                \

@@ -2,6 +2,7 @@
 /* Evaluates expressions over batches. AND, OR, CASE and COALESCE evaluate an argument only for the
  * rows that the earlier arguments leave undecided, so that a guarded division does not fail.
  * Arguments that are cheap and cannot fail are evaluated for all rows, which needs no branches. */
+#include "base/fast_path.h"
 #include "sql/core/sql_check.h"
 #include "sql/core/sql_guard.h"
 #include "sql/executor/repeats.h"
@@ -165,6 +166,58 @@ static bool repeats_previous(const struct sql_vector *args, size_t count, size_t
     return true;
 }
 
+/* Returns the index of the only argument of a plain call that varies by row, or SIZE_MAX. */
+static size_t only_varying_argument(const struct sql_expr *e, const struct sql_vector *args)
+{
+    size_t found = SIZE_MAX;
+    for (uint32_t i = 0; i < e->args.count; i++) {
+        const struct sql_expr *arg = e->args.items[i];
+        bool varies = (arg->traits & SQL_VARIES_BY_ROW) != 0;
+        if (sql_type_storage(arg->type) == SQL_AS_ARRAY ||
+            (varies ? found != SIZE_MAX : sql_is_null(args[i], 0))) {
+            return SIZE_MAX;
+        }
+        found = varies ? i : found;
+    }
+    return e->function->flags == 0 && e->function->call != NULL ? found : SIZE_MAX;
+}
+
+/* Calls a function for each value of one argument. The other arguments are loaded once. */
+static struct sql_vector call_for_values(struct sql_operator *op, struct sql_invocation *v,
+                                         const struct sql_vector *args, size_t index, size_t count)
+{
+    const struct sql_vector in = args[index];
+    struct sql_call *call = &v->call;
+    struct output o = output_new(op, count);
+    bool is_text = sql_type_storage(call->types[index]) == SQL_AS_TEXT;
+    size_t work = SQL_WORK_STEP;
+    for (size_t i = 0; i < call->count; i++) {
+        v->args[i] = args[i].values[0];
+        if (i != index && sql_type_storage(call->types[i]) == SQL_AS_TEXT) {
+            work += v->args[i].text->size;
+        }
+    }
+    bool has_result = false;
+    for (size_t row = 0; row < count && !sql_failed(call->context); row++) {
+        if (sql_is_null(in, row)) {
+            o.nulls[row] = 1;
+            continue;
+        }
+        if (!has_result || in.values[row].integer != v->args[index].integer) {
+            v->args[index] = in.values[row];
+            sql_charge(work + (is_text ? in.values[row].text->size : 0));
+            call->result_null = false;
+            if (!call->function->call(call)) {
+                call->result_null = true;
+            }
+            has_result = true;
+        }
+        o.values[row] = call->result;
+        o.nulls[row] = call->result_null;
+    }
+    return output_finish(o, count);
+}
+
 static struct sql_vector eval_call(struct sql_operator *op, const struct sql_expr *e,
                                    struct sql_selection s)
 {
@@ -177,6 +230,10 @@ static struct sql_vector eval_call(struct sql_operator *op, const struct sql_exp
     sql_invocation_init(&v, op, e, &op->scratch);
     if (e->function->kernel != NULL) {
         return call_kernel(op, &v, args, s.count);
+    }
+    size_t varying = only_varying_argument(e, args);
+    if (varying != SIZE_MAX && fast_path_take(FAST_PATH_CONSTANT_ARGUMENTS)) {
+        return call_for_values(op, &v, args, varying, s.count);
     }
     struct output o = output_new(op, s.count);
     bool stable = (e->function->flags & SQL_VOLATILE) == 0;
@@ -191,6 +248,20 @@ static struct sql_vector eval_call(struct sql_operator *op, const struct sql_exp
         o.nulls[row] = result.null;
     }
     return output_finish(o, s.count);
+}
+
+/* Tests = or <>. Most texts differ in their sizes, and their bytes are then not read. */
+static void test_equal_texts(bool wanted, const union sql_value *a, const union sql_value *b,
+                             size_t count, struct output o)
+{
+    for (size_t i = 0; i < count; i++) {
+        bool same = o.nulls[i] == 0 && a[i].text->size == b[i].text->size;
+        if (o.nulls[i] == 0 && b[i].text->size > 0 && same) {
+            sql_charge(b[i].text->size);
+            same = bytes_equal(*a[i].text, *b[i].text);
+        }
+        o.values[i].integer = o.nulls[i] == 0 && same == wanted;
+    }
 }
 
 static struct sql_vector eval_compare(struct sql_operator *op, const struct sql_expr *e,
@@ -217,6 +288,10 @@ static struct sql_vector eval_compare(struct sql_operator *op, const struct sql_
         sql_loop_compare_reals(holds, a, b, s.count, o.values);
     } else if (storage == SQL_AS_NUMERIC) {
         is_done = sql_loop_compare_numerics(holds, a, b, s.count, o.values);
+    } else if (storage == SQL_AS_TEXT && sql_orders_as_bytes(type) &&
+               (holds == SQL_EQUAL || holds == (SQL_LESS | SQL_GREATER))) {
+        test_equal_texts(holds == SQL_EQUAL, a, b, s.count, o);
+        is_done = true;
     }
     for (size_t i = 0; !is_done && i < s.count; i++) {
         if (i > 0 && repeats_previous(pair, 2, i)) {

@@ -6,6 +6,7 @@
 #include "base/fast_path.h"
 #include "sql/executor/executor.h"
 #include "sql/planner/push_down.h"
+#include "sql/types/sql_loops.h"
 
 static void add_inputs(struct sql_run_finder *f, struct sql_arena *a, struct sql_expr *e)
 {
@@ -27,16 +28,6 @@ void sql_run_finder_init(struct sql_run_finder *f, struct sql_operator *op, stru
         add_inputs(f, &op->arena, keys.items[i]);
     }
     f->time = buckets.count > 0 ? sql_bucket_shape_of(buckets.items[0]).time : NULL;
-}
-
-static void find_changes(const union sql_value *values, size_t count, uint8_t *starts)
-{
-    if (memcmp(values, values + 1, (count - 1) * sizeof *values) == 0) {
-        return;
-    }
-    for (size_t row = 1; row < count; row++) {
-        starts[row] |= values[row].integer != values[row - 1].integer;
-    }
 }
 
 static void find_spans(struct sql_grain grain, const union sql_value *times, size_t count,
@@ -62,7 +53,7 @@ static void find_spans(struct sql_grain grain, const union sql_value *times, siz
 struct sql_runs sql_find_runs(struct sql_run_finder *f, size_t count)
 {
     struct sql_operator *op = f->op;
-    uint8_t *starts = memset(sql_take(&op->scratch, count + 1), f->every_row, count);
+    uint8_t *starts = memset(sql_take(&op->scratch, count), f->every_row, count);
     if (f->time != NULL && f->grain.width == 0) {
         f->grain = sql_grain_of(op, f->buckets);
     }
@@ -71,21 +62,16 @@ struct sql_runs sql_find_runs(struct sql_run_finder *f, size_t count)
         struct sql_vector v = op->run->columns[column->id];
         if (f->time != NULL && column->id == f->time->id && f->grain.width > 1) {
             find_spans(f->grain, v.values, count, starts);
-        } else {
-            find_changes(v.values, count, starts);
+        } else if (memcmp(v.values, v.values + 1, (count - 1) * sizeof *v.values) != 0) {
+            sql_loop_mark_changes((struct sql_vector){v.values, NULL}, count, starts);
         }
         for (size_t row = 1; v.nulls != NULL && row < count; row++) {
             starts[row] |= v.nulls[row] != v.nulls[row - 1];
         }
     }
-    starts[count] = 1;
+    starts[0] = 1;
     struct sql_runs runs = {sql_take(&op->scratch, (count + 1) * sizeof *runs.starts), 0};
-    for (size_t row = 0; row < count;) {
-        runs.starts[runs.count++] = (uint32_t)row++;
-        if (starts[row] == 0) {
-            row = (size_t)((const uint8_t *)memchr(starts + row, 1, count + 1 - row) - starts);
-        }
-    }
+    runs.count = sql_loop_select_marked(starts, count, runs.starts);
     runs.starts[runs.count] = (uint32_t)count;
     return runs;
 }

@@ -2,7 +2,8 @@
 /* A hash table with open addressing that numbers the distinct rows of some key columns.
  *
  * A batch is looked up in short loops, whose reads of memory do not wait for each other: hash each
- * column, find an entry with that hash, and compare each column. Only new keys and collisions are
+ * column, find an entry with that hash, and compare each column. Each loop lists the rows for the
+ * next, because a branch on a row's outcome cannot be predicted. Only new keys and collisions are
  * then handled row by row. Keys that are numbers have two shortcuts before that, and of
  * repeated texts only the first is looked up. Integers that lie close together use key_array.h. */
 #include "base/fast_path.h"
@@ -14,8 +15,10 @@
 enum {
     SPARSE_CAPACITY_MAX = 64 * 1024, /* a smaller table is kept emptier, for fewer collisions */
     CACHED_CAPACITY_MAX = 64 * 1024, /* from this capacity on, entries are prefetched */
-    PREFETCH_DISTANCE = 24,
+    USUAL_PROBES_MAX = 4,            /* these further entries may lie in the next cache line */
+    SMALL_CAPACITY_MAX = 4096,
     RUN_LENGTH_MIN = 16,      /* average length from which runs of equal keys are worth finding */
+    LARGE_RUN_LENGTH_MIN = 2, /* the same for a table that is not small */
     SHORT_TEXT_SIZE_MAX = 64, /* texts up to this size are hashed and compared without a call */
 };
 
@@ -31,6 +34,10 @@ struct lookup {
     uint32_t rows[SQL_LIMIT_BATCH_ROWS];
     uint64_t hashes[SQL_LIMIT_BATCH_ROWS];
     uint32_t numbers[SQL_LIMIT_BATCH_ROWS];
+    uint32_t slots[SQL_LIMIT_BATCH_ROWS];  /* the entry at which the search for a row has stopped */
+    uint16_t listed[SQL_LIMIT_BATCH_ROWS]; /* indexes into the arrays above, for the next loop */
+    size_t listed_count;
+    uint8_t starts[SQL_LIMIT_BATCH_ROWS]; /* for each row of the batch: it starts a run */
     /* Rows that have hash entries, but whose keys are not stored yet. */
     uint32_t added[SQL_LIMIT_BATCH_ROWS];
     size_t added_count;
@@ -87,34 +94,38 @@ static void grow(struct sql_key_table *t)
     t->capacity = capacity;
 }
 
+static struct sql_vector skip_rows(struct sql_vector v, size_t first)
+{
+    return (struct sql_vector){v.values + first, v.nulls != NULL ? v.nulls + first : NULL};
+}
+
 /* Selects the rows to look up. Rows of one series and bucket are adjacent, so if equal keys form
  * long runs, only the first row of each run is selected. */
 static void select_rows(struct lookup *l, size_t first, size_t count)
 {
-    uint8_t starts[SQL_LIMIT_BATCH_ROWS + 1];
-    memset(starts, 0, count);
-    size_t total = 0;
-    for (size_t k = 0; k < l->table->keys.width && total <= count / RUN_LENGTH_MIN; k++) {
-        const union sql_value *values = l->keys[k].values + first;
-        size_t changes = sql_loop_count_changes(values, count);
-        total += changes;
-        for (size_t i = 1; changes > 0 && total <= count / RUN_LENGTH_MIN && i < count; i++) {
-            starts[i] |= values[i].integer != values[i - 1].integer;
-        }
-        for (size_t i = 1; l->keys[k].nulls != NULL && i < count; i++) {
-            starts[i] |= l->keys[k].nulls[first + i] != l->keys[k].nulls[first + i - 1];
+    size_t width = l->table->keys.width;
+    size_t changes_max =
+        count / (l->table->capacity > SMALL_CAPACITY_MAX ? LARGE_RUN_LENGTH_MIN : RUN_LENGTH_MIN);
+    size_t most = 0;
+    memset(l->starts, 0, count);
+    for (size_t k = 0; k < width && most <= changes_max; k++) {
+        struct sql_vector v = skip_rows(l->keys[k], first);
+        size_t changes = sql_loop_count_changes(v.values, count);
+        most = changes > most ? changes : most;
+        if (most <= changes_max && (changes > 0 || v.nulls != NULL)) {
+            sql_loop_mark_changes(v, count, l->starts);
         }
     }
-    l->is_dense = total > count / RUN_LENGTH_MIN;
-    l->count = l->is_dense ? count : 0;
+    l->is_dense = most > changes_max;
+    l->count = count;
     if (l->is_dense) {
         sql_loop_number_rows((uint32_t)first, count, l->rows);
         return;
     }
-    starts[count] = 1;
-    for (const uint8_t *at = starts; at < starts + count;
-         at = memchr(at + 1, 1, (size_t)(starts + count - at))) {
-        l->rows[l->count++] = (uint32_t)(first + (size_t)(at - starts));
+    l->starts[0] = 1;
+    l->count = sql_loop_select_marked(l->starts, count, l->rows);
+    for (size_t i = 0; first > 0 && i < l->count; i++) {
+        l->rows[i] += (uint32_t)first;
     }
 }
 
@@ -208,6 +219,12 @@ static void hash_column(struct lookup *l, size_t k)
         }
         return;
     }
+    if (v.nulls == NULL && storage == SQL_AS_INTEGER) {
+        for (size_t i = 0; i < count; i++) {
+            l->hashes[i] = mix(l->hashes[i], (uint64_t)v.values[l->rows[i]].integer);
+        }
+        return;
+    }
     if (storage == SQL_AS_TEXT) {
         hash_texts(l, type, v);
         return;
@@ -236,29 +253,51 @@ static void hash_rows(struct lookup *l)
     }
 }
 
-/* Finds for each row the first entry with a matching hash. A free entry yields SQL_NO_ROW. The
- * first collision is skipped without a branch. */
+/* Reads one entry for a row. Returns 1 if it has another hash, and else 0. */
+static inline size_t probe_entry(struct lookup *l, const uint64_t *entries, size_t i, size_t at)
+{
+    uint64_t entry = entries[at];
+    l->slots[i] = (uint32_t)at;
+    l->numbers[i] = (uint32_t)entry - 1;
+    return (size_t)((entry ^ l->hashes[i]) >> 32 != 0) & (size_t)(entry != 0);
+}
+
+/* Finds for each row the first entry with a matching hash. A free entry yields SQL_NO_ROW. */
 static void find_candidates(struct lookup *l)
 {
     const uint64_t *entries = l->table->entries;
     size_t mask = l->table->capacity - 1;
     size_t count = l->count;
     size_t prefetched = l->table->capacity >= CACHED_CAPACITY_MAX ? count : 0;
-    for (size_t i = 0; i < prefetched && i < PREFETCH_DISTANCE; i++) {
+    size_t left = 0;
+    for (size_t i = 0; i < prefetched; i++) {
         __builtin_prefetch(&entries[(l->hashes[i] >> 32) & mask]);
+        __builtin_prefetch(&entries[((l->hashes[i] >> 32) + USUAL_PROBES_MAX) & mask]);
     }
     for (size_t i = 0; i < count; i++) {
-        if (i + PREFETCH_DISTANCE < prefetched) {
-            __builtin_prefetch(&entries[(l->hashes[i + PREFETCH_DISTANCE] >> 32) & mask]);
-        }
-        uint64_t tag = l->hashes[i] >> 32;
-        size_t at = tag & mask;
-        at = (at + ((size_t)(entries[at] >> 32 != tag) & (size_t)(entries[at] != 0))) & mask;
-        while (entries[at] >> 32 != tag && entries[at] != 0) {
-            at = (at + 1) & mask;
-        }
-        l->numbers[i] = (uint32_t)entries[at] - 1;
+        l->listed[left] = (uint16_t)i;
+        left += probe_entry(l, entries, i, (l->hashes[i] >> 32) & mask);
     }
+    while (left > 0) {
+        count = left;
+        left = 0;
+        for (size_t n = 0; n < count; n++) {
+            uint16_t i = l->listed[n];
+            l->listed[left] = i;
+            left += probe_entry(l, entries, i, (l->slots[i] + 1) & mask);
+        }
+    }
+}
+
+/* Lists the rows whose number is from 'least' to 'greatest'. */
+static void list_rows(struct lookup *l, uint32_t least, uint32_t greatest)
+{
+    size_t listed = 0;
+    for (size_t i = 0, count = l->count; i < count; i++) {
+        l->listed[listed] = (uint16_t)i;
+        listed += (size_t)(l->numbers[i] - least <= greatest - least);
+    }
+    l->listed_count = listed;
 }
 
 static bool are_equal(enum sql_type type, struct sql_datum a, struct sql_datum b)
@@ -281,68 +320,63 @@ static inline bool are_same_short_texts(struct bytes a, struct bytes b)
     return difference == 0;
 }
 
-static void compare_texts(struct lookup *l, size_t k)
+/* These two compare the listed rows with their 'stored' candidates, and mark those that differ. A
+ * stored null has the value 0. */
+static void compare_texts(struct lookup *l, size_t k, const union sql_value *stored)
 {
-    const struct sql_rows_column *c = &l->table->keys.columns[k];
+    enum sql_type type = l->table->keys.columns[k].type;
     const struct sql_vector v = l->keys[k];
-    union sql_value stored[SQL_LIMIT_BATCH_ROWS]; /* a stored null has the address NULL */
-    size_t count = l->count;
-    for (size_t i = 0; i < count; i++) {
-        stored[i] = c->values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0];
-        prefetch_text(stored[i]);
+    size_t count = l->listed_count;
+    for (size_t n = 0; n < count; n++) {
+        prefetch_text(stored[n]);
     }
-    for (size_t i = 0; i < count; i++) {
-        if (l->numbers[i] >= COLLIDED) {
-            continue;
-        }
-        struct sql_datum a = {stored[i], stored[i].text == NULL};
-        struct sql_datum b = sql_datum_at(v, l->rows[i]);
+    for (size_t n = 0; n < count; n++) {
+        struct sql_datum a = {stored[n], stored[n].text == NULL};
+        struct sql_datum b = sql_datum_at(v, l->rows[l->listed[n]]);
         if ((a.null || b.null || !are_same_short_texts(*a.value.text, *b.value.text)) &&
-            !are_equal(c->type, a, b)) {
-            l->numbers[i] = COLLIDED;
+            !are_equal(type, a, b)) {
+            l->numbers[l->listed[n]] = COLLIDED;
         }
     }
 }
 
-static void compare_column(struct lookup *l, size_t k)
+static void compare_others(struct lookup *l, size_t k, const union sql_value *stored)
 {
-    enum sql_type type = l->table->keys.columns[k].type;
-    const struct sql_vector stored = sql_rows_vector(&l->table->keys, k, 0);
+    const struct sql_rows_column *c = &l->table->keys.columns[k];
     const struct sql_vector v = l->keys[k];
-    size_t count = l->count;
-    bool by_bits =
-        sql_is_by_value(sql_type_storage(type)) && v.nulls == NULL && stored.nulls == NULL;
-    size_t prefetched = by_bits && count > PREFETCH_DISTANCE ? PREFETCH_DISTANCE : count;
-    for (size_t i = 0; i < prefetched; i++) {
-        __builtin_prefetch(&stored.values[l->numbers[i] < COLLIDED ? l->numbers[i] : 0]);
-    }
-    for (size_t i = 0; by_bits && i < count; i++) {
-        uint32_t ahead = i + PREFETCH_DISTANCE < count ? l->numbers[i + PREFETCH_DISTANCE] : 0;
-        __builtin_prefetch(&stored.values[ahead < COLLIDED ? ahead : 0]);
-        uint32_t number = l->numbers[i];
-        if (number < COLLIDED && stored.values[number].integer != v.values[l->rows[i]].integer) {
-            l->numbers[i] = COLLIDED;
-        }
-    }
+    bool has_nulls = c->has_nulls || v.nulls != NULL;
     /* The last two pointers whose values compared equal, to avoid repeating that comparison. */
     union sql_value pair[2] = {{0}, {0}};
-    for (size_t i = 0; !by_bits && i < count; i++) {
-        if (l->numbers[i] >= COLLIDED) {
+    for (size_t n = 0, count = l->listed_count; n < count; n++) {
+        size_t i = l->listed[n];
+        if ((!has_nulls && stored[n].integer == v.values[l->rows[i]].integer) ||
+            l->numbers[i] == COLLIDED) {
             continue;
         }
-        struct sql_datum a = sql_datum_at(stored, l->numbers[i]);
+        struct sql_datum a = {stored[n], stored[n].integer == 0 && c->nulls[l->numbers[i]] != 0};
         struct sql_datum b = sql_datum_at(v, l->rows[i]);
         bool present = !a.null && !b.null;
         if (present && a.value.integer == pair[0].integer && b.value.integer == pair[1].integer) {
             continue;
         }
-        if (!are_equal(type, a, b)) {
+        if (!are_equal(c->type, a, b)) {
             l->numbers[i] = COLLIDED;
         } else if (present) {
             pair[0] = a.value;
             pair[1] = b.value;
         }
     }
+}
+
+static void compare_column(struct lookup *l, size_t k)
+{
+    const struct sql_rows_column *c = &l->table->keys.columns[k];
+    union sql_value stored[SQL_LIMIT_BATCH_ROWS];
+    for (size_t n = 0, count = l->listed_count; n < count; n++) {
+        uint32_t number = l->numbers[l->listed[n]];
+        stored[n] = c->values[number < COLLIDED ? number : 0];
+    }
+    (sql_type_storage(c->type) == SQL_AS_TEXT ? compare_texts : compare_others)(l, k, stored);
 }
 
 static bool is_key(const struct lookup *l, uint32_t number, uint32_t row)
@@ -361,11 +395,16 @@ static bool is_key(const struct lookup *l, uint32_t number, uint32_t row)
     return true;
 }
 
+static size_t key_count_max(const struct sql_key_table *t)
+{
+    return t->capacity / 8 * (t->capacity < SPARSE_CAPACITY_MAX ? 2 : 5);
+}
+
 static uint32_t find_row(struct lookup *l, size_t i, bool add)
 {
     struct sql_key_table *t = l->table;
     size_t count = t->keys.count + l->added_count;
-    if (add && count >= t->capacity / 8 * (t->capacity < SPARSE_CAPACITY_MAX ? 2 : 5)) {
+    if (add && count >= key_count_max(t)) {
         grow(t);
     }
     uint64_t tag = l->hashes[i] >> 32;
@@ -384,24 +423,52 @@ static uint32_t find_row(struct lookup *l, size_t i, bool add)
     return (uint32_t)count;
 }
 
+/* Finds or adds the listed rows, in their order. A key is new if the entry at which its search has
+ * stopped is still free. */
+static void add_listed(struct lookup *l)
+{
+    struct sql_key_table *t = l->table;
+    size_t count = l->listed_count;
+    bool may_grow = t->keys.count + count > key_count_max(t);
+    for (size_t n = 0; n < count; n++) {
+        uint64_t *entries = t->entries;
+        size_t known = t->keys.count;
+        size_t added = l->added_count;
+        for (; !may_grow && n < count && entries[l->slots[l->listed[n]]] == 0; n++) {
+            size_t i = l->listed[n];
+            l->numbers[i] = (uint32_t)(known + added);
+            l->added[added++] = l->rows[i];
+            entries[l->slots[i]] = l->hashes[i] >> 32 << 32 | (known + added);
+        }
+        l->added_count = added;
+        if (n < count) {
+            l->numbers[l->listed[n]] = find_row(l, l->listed[n], true);
+        }
+    }
+}
+
 static void find_batch(struct lookup *l, bool add)
 {
     struct sql_rows *stored = &l->table->keys;
     sql_charge(l->count * SQL_WORK_STEP * (stored->width + 1));
     hash_rows(l);
     find_candidates(l);
-    for (size_t k = 0; k < stored->width && stored->count > 0; k++) {
-        bool is_text = sql_type_storage(stored->columns[k].type) == SQL_AS_TEXT;
-        (is_text ? compare_texts : compare_column)(l, k);
+    list_rows(l, 0, COLLIDED - 1);
+    for (size_t k = 0; k < stored->width && l->listed_count > 0; k++) {
+        compare_column(l, k);
+    }
+    if (sql_loop_largest_row(l->numbers, l->count) < COLLIDED) {
+        return;
     }
     l->added_count = 0;
-    bool has_open = sql_loop_largest_row(l->numbers, l->count) >= COLLIDED;
-    for (size_t i = 0; has_open && i < l->count; i++) {
-        if (l->numbers[i] == COLLIDED || (add && l->numbers[i] == SQL_NO_ROW)) {
-            l->numbers[i] = find_row(l, i, add);
-        }
+    list_rows(l, COLLIDED, add ? SQL_NO_ROW : COLLIDED);
+    if (add) {
+        add_listed(l);
+        sql_rows_append(stored, l->keys, l->added, l->added_count);
     }
-    sql_rows_append(stored, l->keys, l->added, l->added_count);
+    for (size_t n = 0; !add && n < l->listed_count; n++) {
+        l->numbers[l->listed[n]] = find_row(l, l->listed[n], false);
+    }
 }
 
 /* --- fast paths for consecutive rows with numeric, non-null keys --- */
@@ -493,11 +560,6 @@ static void find_rows(struct lookup *l, bool add, uint32_t *numbers)
     }
 }
 
-static struct sql_vector skip_rows(struct sql_vector v, size_t first)
-{
-    return (struct sql_vector){v.values + first, v.nulls != NULL ? v.nulls + first : NULL};
-}
-
 static bool find_repeated(struct lookup *l, size_t count, bool add, uint32_t *numbers)
 {
     const struct sql_rows *stored = &l->table->keys;
@@ -508,7 +570,8 @@ static bool find_repeated(struct lookup *l, size_t count, bool add, uint32_t *nu
     size_t first = l->rows[0];
     struct sql_vector keys[SQL_REPEATS_WIDTH_MAX];
     struct sql_repeats r;
-    if (!has_text || stored->width > SQL_REPEATS_WIDTH_MAX) {
+    if (!has_text ||
+        stored->width > (stored->count > CACHED_CAPACITY_MAX ? 1 : SQL_REPEATS_WIDTH_MAX)) {
         return false;
     }
     for (size_t k = 0; k < stored->width; k++) {
@@ -532,16 +595,16 @@ static bool find_repeated(struct lookup *l, size_t count, bool add, uint32_t *nu
 static void find_hashed(struct lookup *l, size_t first, size_t count, bool add, uint32_t *numbers)
 {
     select_rows(l, first, count);
-    bool has_runs = !l->is_dense;
-    if (!has_runs && find_repeated(l, count, add, numbers)) {
+    if (l->is_dense) {
+        if (!find_repeated(l, count, add, numbers)) {
+            find_rows(l, add, numbers);
+        }
         return;
     }
-    find_rows(l, add, numbers);
-    for (size_t i = 0; has_runs && i < l->count; i++) {
-        size_t end = i + 1 < l->count ? l->rows[i + 1] : first + count;
-        for (size_t row = l->rows[i]; row < end; row++) {
-            numbers[row] = l->numbers[i];
-        }
+    find_batch(l, add);
+    for (size_t row = 0, run_count = 0; row < count; row++) {
+        run_count += l->starts[row];
+        numbers[first + row] = l->numbers[run_count - 1];
     }
 }
 
@@ -586,6 +649,8 @@ static void choose_form(struct sql_key_table *t, const struct sql_vector *keys, 
 void sql_key_table_find(struct sql_key_table *t, const struct sql_vector *keys, size_t count,
                         bool add, uint32_t *numbers)
 {
+    /* The last merge of an aggregation leaves keys without entries. */
+    CHECK(t->keys.count == 0 || t->capacity > 0 || t->array.numbers != NULL);
     struct lookup l;
     l.table = t;
     l.keys = keys;

@@ -2,6 +2,7 @@
 /* Evaluates ANY and ALL over arrays, which also serve IN with a list or a subquery. */
 #include "sql/core/sql_guard.h"
 #include "sql/executor/field_index.h"
+#include "sql/types/sql_loops.h"
 
 enum { SEARCH_COUNT_MIN = 8, SLOTS_PER_ITEM = 3, SHORT_LIST_COUNT_MAX = 32 };
 
@@ -278,29 +279,41 @@ static int64_t mark_of(struct bytes text)
                           : (int64_t)text.size << 16 | text.data[0] << 8 | text.data[text.size - 1];
 }
 
-static void search_short_list(const struct sql_array *list, struct sql_vector left, size_t count,
-                              bool is_negated, union sql_value *results)
+/* These two set the results, which start as 0, to 1 for the rows that are in the list. */
+static void search_short_texts(const struct sql_array *list, struct sql_vector left, size_t count,
+                               union sql_value *results)
 {
-    bool has_texts = sql_type_storage(list->element) == SQL_AS_TEXT;
     int64_t marks[SHORT_LIST_COUNT_MAX];
     for (size_t k = 0; k < list->count; k++) {
-        marks[k] = has_texts ? mark_of(*list->values[k].text) : list->values[k].integer;
+        marks[k] = mark_of(*list->values[k].text);
     }
     for (size_t i = 0; i < count; i++) {
         if (sql_is_null(left, i)) {
             continue;
         }
         union sql_value value = left.values[i];
-        int64_t mark = has_texts ? mark_of(*value.text) : value.integer;
+        int64_t mark = mark_of(*value.text);
         uint32_t hits = 0;
         for (size_t k = 0; k < list->count; k++) {
             hits |= (uint32_t)(marks[k] == mark) << k;
         }
-        while (has_texts && hits != 0 &&
+        while (hits != 0 &&
                sql_compare(list->element, value, list->values[__builtin_ctz(hits)]) != 0) {
             hits &= hits - 1;
         }
-        results[i].integer = (hits != 0) != is_negated;
+        results[i].integer = hits != 0;
+    }
+}
+
+static void search_short_list(const struct sql_array *list, struct sql_vector left, size_t count,
+                              union sql_value *results)
+{
+    if (sql_type_storage(list->element) == SQL_AS_TEXT) {
+        search_short_texts(list, left, count, results);
+        return;
+    }
+    for (size_t k = 0; k < list->count; k++) {
+        sql_loop_mark(left, list->values[k].integer, count, results);
     }
 }
 
@@ -311,7 +324,10 @@ struct sql_vector sql_eval_quantified(struct sql_operator *op, const struct sql_
     struct sql_vector arrays = sql_eval(op, e->args.items[1], s);
     union sql_value *values = sql_new(&op->scratch, s.count, sizeof *values);
     if (!sql_failed(op->run->context) && is_short_list(e, sql_datum_at(arrays, 0))) {
-        search_short_list(arrays.values[0].array, left, s.count, e->kind == SQL_EXPR_ALL, values);
+        search_short_list(arrays.values[0].array, left, s.count, values);
+        for (size_t i = 0; e->kind == SQL_EXPR_ALL && i < s.count; i++) {
+            values[i].integer = values[i].integer == 0 && !sql_is_null(left, i);
+        }
         return (struct sql_vector){values, left.nulls};
     }
     uint8_t *nulls = sql_new(&op->scratch, s.count, 1);

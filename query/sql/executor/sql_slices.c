@@ -243,6 +243,7 @@ static void merge_copies(struct sql_slices *s, struct sql_operator *op, const st
             op->run->counts[id].stored_buckets += slice->run.counts[id].stored_buckets;
         }
         if (slice->run.counts[input_of(op, s->reads_right)->plan->id].rows > 0) {
+            s->is_last_merge = i + 1 == s->copy_count && s->rest == NULL;
             r->merge(op, slice->op);
         }
         if (sql_failed(&slice->fork.context) && !sql_failed(c)) {

@@ -41,6 +41,7 @@ struct sql_slices {
     bool is_decided;
     struct sql_slice *copies; /* the parallel copies; set only while they run and are merged */
     size_t copy_count;
+    bool is_last_merge; /* no copy and no row follows the copy that is being merged */
     /* Reads the series of dropped copies, and outputs the unmatched rows of outer joins. */
     struct sql_operator *rest;
 };

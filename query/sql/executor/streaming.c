@@ -49,10 +49,11 @@ struct sql_selection sql_select_new_rows(struct sql_operator *op, struct sql_key
     size_t known = seen->keys.count;
     size_t kept = 0;
     sql_key_table_find(seen, keys, count, true, rows);
-    for (uint32_t i = 0; i < count && known + kept < seen->keys.count; i++) {
-        if (rows[i] == known + kept) {
-            rows[kept++] = i;
-        }
+    size_t end = seen->keys.count > known ? count : 0;
+    for (uint32_t i = 0; i < end; i++) {
+        bool is_new = rows[i] == known + kept;
+        rows[kept] = i;
+        kept += (size_t)is_new;
     }
     return (struct sql_selection){rows, kept};
 }

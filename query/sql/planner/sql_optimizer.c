@@ -5,7 +5,9 @@
 
 #include "sql/planner/early_groups.h"
 #include "sql/planner/joins/join_planning.h"
+#include "sql/planner/joins/semi_joins.h"
 #include "sql/planner/shared_conditions.h"
+#include "sql/planner/shifted_sums.h"
 
 static struct sql_plan *rewrite(struct sql_program *p, struct sql_plan *plan,
                                 struct sql_list conditions);
@@ -262,6 +264,7 @@ static void finish_node(struct sql_program *p, struct sql_plan *plan, bool pushe
     }
     if (plan->kind == SQL_PLAN_AGGREGATE && (pushes || sql_reads_rollup(plan->left)) &&
         !sql_failed(p->arena->context)) {
+        plan = sql_share_shifted_sums(p, plan);
         sql_push_aggregates(p, plan);
         sql_group_early(p, plan);
     }
@@ -476,5 +479,6 @@ void sql_optimize(struct sql_program *p)
     struct pruner r = {p, sql_new(p->arena, p->infos.count, sizeof *r.needed)};
     mark_columns(&r, p->outputs);
     prune(&r, p->root);
+    sql_find_semi_joins(p);
     sql_pace_effects(p);
 }

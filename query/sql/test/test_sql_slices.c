@@ -140,6 +140,12 @@ static const struct {
     {"SELECT rack, count(*), sum(i * i), count(DISTINCT s), sum(DISTINCT i) FILTER (WHERE b), "
      "string_agg(DISTINCT host, ',') FROM m GROUP BY 1 ORDER BY 1",
      DIVIDES | SPILLS},
+    /* Most groups are in one slice only, and their keys need hashing. */
+    {"SELECT i::int8 * 1000000007, nullif(left(s, 2), 's1'), count(*), min(s), max(x), "
+     "sum(i * 1e30), avg(i * interval '1 s'), count(DISTINCT s) FROM m GROUP BY 1, 2 ORDER BY 1, 2",
+     DIVIDES | SPILLS},
+    {"SELECT count(DISTINCT s || i), sum(DISTINCT i * 0.1), md5(string_agg(DISTINCT s, '')) FROM m",
+     DIVIDES | SPILLS},
     /* The order comes from the scan, so the clusters must keep it. */
     {"SELECT rack FROM (SELECT rack, i, sum(x) FROM m GROUP BY 1, 2 ORDER BY rack DESC) q",
      DIVIDES | SPILLS},

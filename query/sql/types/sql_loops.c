@@ -60,6 +60,40 @@ LOOP size_t count_changes(const union sql_value *values, size_t count)
 TWICE_WITH_RESULT(size_t, count_changes, (const union sql_value *values, size_t count),
                   (values, count))
 
+LOOP void mark_changes(struct sql_vector v, size_t count, uint8_t *restrict marks)
+{
+    for (size_t i = 1; i < count; i++) {
+        marks[i] |= v.values[i].integer != v.values[i - 1].integer;
+    }
+    for (size_t i = 1, end = v.nulls != NULL ? count : 0; i < end; i++) {
+        marks[i] |= v.nulls[i] != v.nulls[i - 1];
+    }
+}
+TWICE(mark_changes, (struct sql_vector v, size_t count, uint8_t *marks), (v, count, marks))
+
+size_t sql_loop_select_marked(const uint8_t *marks, size_t count, uint32_t *rows)
+{
+    enum { STEP = 32 };
+    static const uint8_t none[STEP];
+    size_t kept = 0;
+    size_t first = 0;
+    for (; first + STEP <= count; first += STEP) {
+        if (memcmp(marks + first, none, STEP) == 0) {
+            continue;
+        }
+#pragma GCC unroll 8
+        for (size_t i = 0; i < STEP; i++) {
+            rows[kept] = (uint32_t)(first + i);
+            kept += marks[first + i];
+        }
+    }
+    for (; first < count; first++) {
+        rows[kept] = (uint32_t)first;
+        kept += marks[first];
+    }
+    return kept;
+}
+
 LOOP uint32_t largest_row(const uint32_t *rows, size_t count)
 {
     uint32_t largest = 0;
@@ -305,22 +339,22 @@ TWICE(compare_reals,
        union sql_value *out),
       (holds, a, b, count, out))
 
-LOOP void mark(struct sql_vector v, int64_t truth, size_t count, union sql_value *restrict marks)
+LOOP void mark(struct sql_vector v, int64_t wanted, size_t count, union sql_value *restrict marks)
 {
     const union sql_value *values = v.values;
     const uint8_t *nulls = v.nulls;
     if (nulls == NULL) {
         for (size_t i = 0; i < count; i++) {
-            marks[i].integer |= values[i].integer ^ truth ^ 1;
+            marks[i].integer |= values[i].integer == wanted;
         }
         return;
     }
     for (size_t i = 0; i < count; i++) {
-        marks[i].integer |= (values[i].integer ^ truth ^ 1) & (nulls[i] ^ 1);
+        marks[i].integer |= (int64_t)(values[i].integer == wanted) & (nulls[i] ^ 1);
     }
 }
-TWICE(mark, (struct sql_vector v, int64_t truth, size_t count, union sql_value *marks),
-      (v, truth, count, marks))
+TWICE(mark, (struct sql_vector v, int64_t wanted, size_t count, union sql_value *marks),
+      (v, wanted, count, marks))
 
 LOOP void blend(const union sql_value *marks, struct sql_vector v, size_t count,
                 union sql_value *restrict values, uint8_t *restrict nulls)

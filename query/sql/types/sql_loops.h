@@ -14,6 +14,10 @@ void sql_loop_fill(union sql_value value, size_t count, union sql_value *out);
 bool sql_loop_falls(const union sql_value *values, size_t count);
 /* Counts the values that differ bitwise from their predecessor. */
 size_t sql_loop_count_changes(const union sql_value *values, size_t count);
+/* Sets the mark of each row to 1 if its bits or its null flag differ from those of the row before. */
+void sql_loop_mark_changes(struct sql_vector v, size_t count, uint8_t *marks);
+/* Lists the rows whose mark is 1 and not 0, and returns their number. 'rows' has space for all. */
+size_t sql_loop_select_marked(const uint8_t *marks, size_t count, uint32_t *rows);
 uint32_t sql_loop_largest_row(const uint32_t *rows, size_t count); /* 0 if 'count' is 0 */
 void sql_loop_number_rows(uint32_t first, size_t count, uint32_t *rows);
 
@@ -84,8 +88,8 @@ void sql_loop_compare_integers(unsigned holds, const union sql_value *a, const u
                                size_t count, union sql_value *out);
 void sql_loop_compare_reals(unsigned holds, const union sql_value *a, const union sql_value *b,
                             size_t count, union sql_value *out);
-/* Sets marks[i] to 1 where the vector has that truth value. */
-void sql_loop_mark(struct sql_vector v, int64_t truth, size_t count, union sql_value *marks);
+/* Sets marks[i] to 1 where the vector has that integer or truth value. */
+void sql_loop_mark(struct sql_vector v, int64_t wanted, size_t count, union sql_value *marks);
 /* Replaces the values and null flags of the rows whose mark is 1. 'nulls' may be NULL if the vector
  * has none. */
 void sql_loop_blend(const union sql_value *marks, struct sql_vector v, size_t count,

@@ -7,6 +7,8 @@
 #include "sql/types/sql_numeric.h"
 
 enum { SLOT_BITS = 8, FEW_ROWS = 32, SHORT_TEXT_SIZE_MAX = 32 };
+/* Only a short table recalls texts, because a join may repeat its rows many times. */
+enum { RECALLED_ROWS = 128, RECALLING_ROWS_MAX = 128 * 1024 };
 
 void sql_rows_init(struct sql_rows *r, struct sql_context *c, const enum sql_type *types,
                    size_t width)
@@ -92,14 +94,42 @@ struct short_texts {
     size_t credit; /* a miss subtracts 1 and a hit adds 1; at 0 the cache is no longer used */
 };
 
+/* Returns the one of two slots that has this text, or else that in which to put it. */
+static const struct bytes **slot_of_text(struct short_texts *known, struct bytes text, bool *has)
+{
+    size_t at = hash64(text) % SQL_COUNT(known->copies);
+    *has = known->copies[at] != NULL && bytes_equal(*known->copies[at], text);
+    if (!*has && known->copies[at] != NULL) {
+        at ^= 1;
+        *has = known->copies[at] != NULL && bytes_equal(*known->copies[at], text);
+    }
+    return &known->copies[at];
+}
+
+/* Lets a batch share the copies of the RECALLED_ROWS rows before it, if those repeat. */
+static void recall_texts(struct short_texts *known, const union sql_value *earlier)
+{
+    bool repeats = false;
+    for (size_t i = 1; i < RECALLED_ROWS; i++) {
+        repeats |= earlier[i].text == earlier[0].text;
+    }
+    for (size_t i = 1; repeats && i < RECALLED_ROWS; i++) {
+        const struct bytes *text = earlier[i].text;
+        if (text != NULL && text != earlier[i - 1].text && text->size <= SHORT_TEXT_SIZE_MAX) {
+            *slot_of_text(known, *text, &(bool){false}) = text;
+        }
+    }
+}
+
 static union sql_value copy_text(struct sql_arena *a, struct short_texts *known, struct bytes text)
 {
     if (text.size == 0 || text.size > SHORT_TEXT_SIZE_MAX) {
         known->credit--;
         return sql_text(a, text);
     }
-    const struct bytes **copy = &known->copies[hash64(text) % SQL_COUNT(known->copies)];
-    if (*copy != NULL && bytes_equal(**copy, text)) {
+    bool has = false;
+    const struct bytes **copy = slot_of_text(known, text, &has);
+    if (has) {
         known->credit++;
     } else {
         known->credit--;
@@ -110,9 +140,10 @@ static union sql_value copy_text(struct sql_arena *a, struct short_texts *known,
 
 /* Replaces pointers by those of copies. Repeated short texts and repeated pointers, such as a tag or
  * the text of a joined row, mostly share one copy. */
-static void copy_objects(struct sql_arena *a, enum sql_type type, union sql_value *values,
+static void copy_objects(struct sql_rows *r, enum sql_type type, union sql_value *values,
                          size_t count)
 {
+    struct sql_arena *a = &r->arena;
     struct {
         union sql_value source, copy;
     } known[1 << SLOT_BITS];
@@ -125,6 +156,10 @@ static void copy_objects(struct sql_arena *a, enum sql_type type, union sql_valu
             __builtin_prefetch(values[i].text);
         }
         texts = (struct short_texts){.credit = FEW_ROWS};
+        if (count >= RECALLED_ROWS && r->count >= RECALLED_ROWS && r->count <= RECALLING_ROWS_MAX &&
+            !sql_failed(a->context)) {
+            recall_texts(&texts, values - RECALLED_ROWS);
+        }
     }
     for (size_t i = 0; i < count && !sql_failed(a->context); i++) {
         union sql_value value = values[i];
@@ -162,7 +197,7 @@ static void append_column(struct sql_rows *r, struct sql_rows_column *column, st
     }
     column->has_nulls |= null_count > 0;
     if (null_count < count && !are_self_contained(column->type, values, count)) {
-        copy_objects(&r->arena, column->type, values, count);
+        copy_objects(r, column->type, values, count);
     }
 }
 

@@ -86,11 +86,15 @@ struct sql_grouped sql_grouped_by_row(struct sql_arena *a, struct sql_grouped g)
     if (g.starts == NULL) {
         return g;
     }
-    uint32_t *groups = sql_take(a, g.rows.count * sizeof *groups);
+    /* A run may write past its end, so that most need no branch on their length. */
+    enum { STEP = 8 };
+    uint32_t *groups = sql_take(a, (g.rows.count + STEP) * sizeof *groups);
     for (size_t run = 0; run < g.run_count; run++) {
         uint32_t group = g.groups[run];
-        for (size_t row = g.starts[run], end = g.starts[run + 1]; row < end; row++) {
-            groups[row] = group;
+        for (size_t row = g.starts[run], end = g.starts[run + 1]; row < end; row += STEP) {
+            for (size_t i = 0; i < STEP; i++) {
+                groups[row + i] = group;
+            }
         }
     }
     return (struct sql_grouped){g.rows, NULL, groups, g.rows.count};
@@ -286,8 +290,8 @@ static void open_sorter(struct sql_accumulator *a)
         sql_sorter_open(a->op, sql_types_of(arena, a->inputs), a->inputs.count, keys, SIZE_MAX);
 }
 
-static void take_inputs(struct sql_accumulator *a, const struct sql_vector *inputs,
-                        struct sql_selection s)
+void sql_accumulator_take(struct sql_accumulator *a, const struct sql_vector *inputs,
+                          struct sql_selection s)
 {
     if (s.count == 0 || a->blocks->are_partial) {
         return; /* a parallel copy only collects distinct rows, which the merge aggregates */
@@ -324,9 +328,9 @@ void sql_accumulator_add(struct sql_accumulator *a, struct sql_grouped rows)
     if (a->has_groups) {
         inputs[0] = groups_as_vector(&op->scratch, rows);
     }
-    take_inputs(a, inputs,
-                a->plan->distinct ? sql_first_rows_add(&a->firsts, inputs, count)
-                                  : sql_all_rows(count));
+    sql_accumulator_take(a, inputs,
+                         a->plan->distinct ? sql_first_rows_add(&a->firsts, inputs, count)
+                                           : sql_all_rows(count));
 }
 
 bool sql_call_can_merge(const struct sql_plan_call *call)
@@ -353,25 +357,31 @@ static void merge_distinct(struct sql_accumulator *a, const struct sql_rows *row
             }
             inputs[0].values = groups;
         }
-        take_inputs(a, inputs, sql_first_rows_add(&a->firsts, inputs, count));
+        sql_accumulator_take(a, inputs, sql_first_rows_add(&a->firsts, inputs, count));
         sql_arena_reset(scratch);
     }
 }
 
+static size_t selected_group(struct sql_selection groups, size_t index)
+{
+    return groups.rows != NULL ? groups.rows[index] : index;
+}
+
 void sql_accumulator_merge(struct sql_accumulator *a, const struct sql_accumulator *copy,
-                           const uint32_t *numbers)
+                           const uint32_t *numbers, struct sql_selection groups)
 {
     if (a->plan->distinct) {
         merge_distinct(a, &copy->firsts.seen.keys, numbers);
         return;
     }
-    size_t count = copy->blocks->count;
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < groups.count; i++) {
         sql_charge(SQL_WORK_STEP);
-        if (i + PREFETCH_DISTANCE < count) {
-            __builtin_prefetch(state_of(a, numbers[i + PREFETCH_DISTANCE]));
+        if (i + PREFETCH_DISTANCE < groups.count) {
+            __builtin_prefetch(state_of(a, numbers[selected_group(groups, i + PREFETCH_DISTANCE)]));
         }
-        if (!a->methods->merge(&a->invocation.call, state_of(a, numbers[i]), state_of(copy, i))) {
+        size_t from = selected_group(groups, i);
+        if (!a->methods->merge(&a->invocation.call, state_of(a, numbers[from]),
+                               state_of(copy, from))) {
             return;
         }
     }
@@ -382,7 +392,7 @@ void sql_accumulator_complete(struct sql_accumulator *a)
     const struct sql_vector *inputs = NULL;
     for (bool more = a->plan->distinct; more;) {
         struct sql_selection s = sql_first_rows_next(&a->firsts, &inputs);
-        take_inputs(a, inputs, s);
+        sql_accumulator_take(a, inputs, s);
         more = s.count > 0;
     }
 }
@@ -423,8 +433,9 @@ void sql_accumulator_catch_up(struct sql_accumulator *a, size_t end)
     a->invocation.call.arena = &a->blocks->arena;
 }
 
-void sql_accumulator_emit(struct sql_accumulator *a, size_t first, size_t count)
+void sql_accumulator_emit(struct sql_accumulator *a, size_t first, struct sql_selection groups)
 {
+    size_t count = groups.count;
     struct sql_operator *op = a->op;
     struct sql_call *call = &a->invocation.call;
     union sql_value *values = sql_new(&op->scratch, count, sizeof *values);
@@ -432,7 +443,7 @@ void sql_accumulator_emit(struct sql_accumulator *a, size_t first, size_t count)
     call->arena = &op->scratch;
     for (size_t i = 0; i < count && !sql_failed(call->context); i++) {
         call->result_null = false;
-        a->methods->finish(call, state_of(a, first + i));
+        a->methods->finish(call, state_of(a, first + selected_group(groups, i)));
         values[i] = call->result;
         nulls[i] = call->result_null;
     }

@@ -9,6 +9,7 @@
 #include "base/fast_path.h"
 #include "sql/core/sql_check.h"
 #include "sql/executor/group/groups.h"
+#include "sql/executor/sort/top_groups.h"
 #include "sql/executor/sql_slices.h"
 #include "sql/types/sql_loops.h"
 
@@ -48,6 +49,7 @@ struct grouping {
     size_t position;            /* the next group to output */
     size_t postponed;           /* rows at the end of the input batch that are not added yet */
     struct sql_vector *resumed; /* the postponed rows, one vector for each input column */
+    struct sql_top_groups top;
     bool is_fed;            /* the operator computes one grouping set, and never pulls its input */
     struct sql_spill *tail; /* with 'is_fed': the rows that follow those that were fed, or NULL */
 };
@@ -388,9 +390,26 @@ void sql_groups_merge(struct sql_operator *op, struct sql_operator *source)
     uint32_t *numbers = sql_resize(op->run->context, NULL, rows->count * sizeof *numbers);
     add_groups(g, keys, rows->count, numbers);
     for (uint32_t i = 0; i < op->plan->calls.count && !sql_failed(op->run->context); i++) {
-        sql_accumulator_merge(&g->accumulators[i], &other->accumulators[i], numbers);
+        sql_accumulator_merge(&g->accumulators[i], &other->accumulators[i], numbers,
+                              sql_all_rows(rows->count));
     }
     sql_free(op->run->context, numbers);
+}
+
+static struct sql_group_table group_table_of(struct sql_operator *op)
+{
+    struct grouping *g = (struct grouping *)op;
+    return (struct sql_group_table){&g->groups, &g->blocks, g->accumulators};
+}
+
+static void merge_groups_of_slice(struct sql_operator *op, struct sql_operator *copy)
+{
+    if (((struct grouping *)op)->slices.is_last_merge && sql_groups_count(copy) > 0 &&
+        fast_path_take(FAST_PATH_LAST_MERGE)) {
+        sql_merge_last(op, group_table_of(op), group_table_of(copy));
+    } else {
+        sql_groups_merge(op, copy);
+    }
 }
 
 /* --- a key that ascends --- */
@@ -485,7 +504,7 @@ static size_t next_input(struct grouping *g)
         return pull_ascending(g);
     }
     bool is_clustered = g->clusters.count > 0;
-    struct sql_reducer reducer = {add_slice_batch, sql_groups_merge,
+    struct sql_reducer reducer = {add_slice_batch, merge_groups_of_slice,
                                   is_clustered ? CLUSTERED_SLICE_SIZE_MAX : 0, is_clustered, NULL};
     g->slices.is_decided |= sql_overflow_is_on(&g->overflow);
     return sql_slices_pull(&g->slices, op, &reducer);
@@ -507,7 +526,7 @@ static void load_input(struct grouping *g)
         add_batch(g, count, g->clusters.count > 0);
     } while (g->postponed == 0);
     /* Without keys there is one group, even if there are no rows. */
-    if (plan->values.count == 0) {
+    if (plan->values.count == 0 && g->blocks.count == 0) {
         uint32_t number = 0;
         add_groups(g, NULL, 1, &number);
     }
@@ -592,33 +611,73 @@ static void release(struct grouping *g)
     *g = (struct grouping){.op = g->op};
 }
 
+void sql_groups_keep_top(struct sql_operator *op, struct sql_top_groups top)
+{
+    ((struct grouping *)op)->top = top;
+}
+
+/* Selects among the next groups those that the sort above would keep. Their keys are in the batch. */
+static struct sql_selection select_top_groups(struct grouping *g, size_t count)
+{
+    struct sql_operator *op = &g->op;
+    for (uint32_t i = 0; i < op->plan->calls.count; i++) {
+        struct sql_accumulator *a = &g->accumulators[i];
+        if (sql_expr_find(g->top.keys, a->plan->results.items[0]) != SIZE_MAX) {
+            sql_accumulator_emit(a, g->position, sql_all_rows(count));
+        }
+    }
+    uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
+    return sql_failed(op->run->context)
+               ? sql_all_rows(0)
+               : sql_sorter_select(g->top.sorter, sql_eval_all(op, g->top.keys, count), count,
+                                   rows);
+}
+
+/* Moves past 'count' groups, and returns how many of them it has output. */
+static size_t emit_groups(struct grouping *g, size_t count)
+{
+    struct sql_operator *op = &g->op;
+    struct sql_list keys = op->plan->defined;
+    keys.count = op->plan->values.count;
+    for (uint32_t i = 0; i < keys.count; i++) {
+        sql_emit_stored(op, keys.items[i], &g->groups.keys, i, g->position);
+    }
+    struct sql_selection s =
+        g->top.sorter != NULL ? select_top_groups(g, count) : sql_all_rows(count);
+    if (s.rows != NULL) {
+        sql_emit_selected(op, keys, sql_eval_all(op, keys, count), s.rows, s.count);
+    }
+    for (uint32_t i = 0; i < op->plan->calls.count; i++) {
+        sql_accumulator_emit(&g->accumulators[i], g->position, s);
+    }
+    g->position += count;
+    return s.count;
+}
+
 static size_t grouping_next(struct sql_operator *op)
 {
     struct grouping *g = (struct grouping *)op;
-    const struct sql_plan *plan = op->plan;
     if (!op->started && !g->is_fed) {
         prepare(g, false);
         look_for_clusters(g);
     }
-    sql_arena_deinit(&g->blocks.late);
-    bool has_more =
-        g->postponed > 0 || sql_overflow_is_on(&g->overflow) || g->overflow.waiting_count > 0;
-    if (!op->started || (g->position == g->blocks.count && has_more)) {
-        load(g);
+    for (;; sql_arena_reset(&op->scratch)) {
+        sql_arena_deinit(&g->blocks.late);
+        bool has_more =
+            g->postponed > 0 || sql_overflow_is_on(&g->overflow) || g->overflow.waiting_count > 0;
+        if (!op->started || (g->position == g->blocks.count && has_more)) {
+            load(g);
+        }
+        size_t count = catch_up(g);
+        if (count == 0 && !g->is_fed) {
+            release(g);
+            return 0;
+        }
+        count = emit_groups(g, count);
+        if (count > 0 || g->top.sorter == NULL || !sql_continue(op->run->context)) {
+            return count;
+        }
     }
-    size_t count = catch_up(g);
-    if (count == 0 && !g->is_fed) {
-        release(g);
-        return 0;
-    }
-    for (uint32_t i = 0; i < plan->values.count; i++) {
-        sql_emit_stored(op, plan->defined.items[i], &g->groups.keys, i, g->position);
-    }
-    for (uint32_t i = 0; i < plan->calls.count; i++) {
-        sql_accumulator_emit(&g->accumulators[i], g->position, count);
-    }
-    g->position += count;
-    return count;
 }
 
 const struct sql_operator_type sql_aggregate_operator = {sizeof(struct grouping), grouping_next,

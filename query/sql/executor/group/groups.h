@@ -132,9 +132,13 @@ void sql_accumulator_init(struct sql_accumulator *a, struct sql_operator *op,
 void sql_accumulator_deinit(struct sql_accumulator *a);
 void sql_accumulator_add(struct sql_accumulator *a, struct sql_grouped rows);
 bool sql_call_can_merge(const struct sql_plan_call *call);
-/* Merges the states of a parallel copy. Group i of the copy is group numbers[i] here. */
+/* Merges the states of the selected groups of a parallel copy, or all its distinct rows. Group i of
+ * the copy is group numbers[i] here. */
 void sql_accumulator_merge(struct sql_accumulator *a, const struct sql_accumulator *copy,
-                           const uint32_t *numbers);
+                           const uint32_t *numbers, struct sql_selection groups);
+/* Aggregates rows that have one vector for each item of a->inputs, and need no test for DISTINCT. */
+void sql_accumulator_take(struct sql_accumulator *a, const struct sql_vector *inputs,
+                          struct sql_selection s);
 /* Ends the input of the current groups. Call it after their last rows. */
 void sql_accumulator_complete(struct sql_accumulator *a);
 /* Returns the highest group number in the next batch of buffered rows, or SIZE_MAX if none are
@@ -142,14 +146,28 @@ void sql_accumulator_complete(struct sql_accumulator *a);
 size_t sql_accumulator_horizon(struct sql_accumulator *a);
 /* Aggregates the buffered rows of the groups before 'end'. Resets the scratch arena. */
 void sql_accumulator_catch_up(struct sql_accumulator *a, size_t end);
-/* Outputs the results of some groups. */
-void sql_accumulator_emit(struct sql_accumulator *a, size_t first, size_t count);
+/* Outputs the results of the selected groups, which count from 'first'. */
+void sql_accumulator_emit(struct sql_accumulator *a, size_t first, struct sql_selection groups);
 
 /* Returns a subset of the rows of 'g'. 'kept' has positions within g.rows. */
 struct sql_grouped sql_grouped_narrow(struct sql_arena *a, struct sql_grouped g,
                                       struct sql_selection kept);
 /* Returns the rows of 'g' with each row as its own run. */
 struct sql_grouped sql_grouped_by_row(struct sql_arena *a, struct sql_grouped g);
+
+/* --- last_merge.c --- */
+
+/* The parts of an aggregation that hold its groups. */
+struct sql_group_table {
+    struct sql_key_table *keys;
+    struct sql_blocks *blocks;
+    struct sql_accumulator *accumulators;
+};
+
+/* Merges the last parallel copy of 'op', and may take its memory. Afterwards the groups of 'own' can
+ * only be output, and those of 'copy' only freed. */
+void sql_merge_last(struct sql_operator *op, struct sql_group_table own,
+                    struct sql_group_table copy);
 
 /* --- grouping.c: an aggregation that grouping_sets.c feeds and reads, in place of sql_pull() --- */
 

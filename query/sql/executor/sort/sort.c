@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The operator for ORDER BY. */
-#include "sql/executor/sort/sql_sorter.h"
+#include "sql/executor/sort/top_groups.h"
 #include "sql/executor/sql_slices.h"
 
 enum { SHARED_NEEDED_MAX = 64 * 1024 }; /* most rows that each thread may keep for a LIMIT */
@@ -74,6 +74,9 @@ static void load(struct sort *s)
     for (size_t count = sql_slices_pull(&s->slices, op, &reducer); count > 0;
          count = sql_slices_pull(&s->slices, op, &reducer)) {
         (void)add_batch(op, count);
+        if (seen == 0 && s->needed <= SHARED_NEEDED_MAX) {
+            sql_top_groups_offer(op, s->sorter);
+        }
         seen += count;
         if (op->plan->ordered_scan != NULL) {
             op->run->notices[op->plan->ordered_scan->id].has_enough = seen >= s->needed;

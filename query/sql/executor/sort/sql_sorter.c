@@ -142,6 +142,29 @@ static size_t select_by_number(const struct sort_key *key, union sql_value worst
     return kept;
 }
 
+/* Many rows tie in a first key such as a count. Drops those that have no second key, or an integer
+ * that sorts after that of the worst row. Returns how many rows remain. */
+static size_t drop_worse_ties(const struct sql_sorter *s, uint32_t *rows, size_t count)
+{
+    size_t second = s->keys.count > 1 ? 1 : 0;
+    const struct sort_key *next = &s->offered[second];
+    if (s->offered->vector.nulls != NULL || next->vector.nulls != NULL ||
+        sql_type_storage(next->type) != SQL_AS_INTEGER || sql_is_null(s->worst[second].vector, 0)) {
+        return count;
+    }
+    int64_t tie = s->worst->vector.values[0].integer;
+    int64_t flip = next->descending ? -1 : 0;
+    int64_t worst = s->worst[second].vector.values[0].integer ^ flip;
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (s->offered->vector.values[rows[i]].integer != tie ||
+            (second > 0 && (next->vector.values[rows[i]].integer ^ flip) <= worst)) {
+            rows[kept++] = rows[i];
+        }
+    }
+    return kept;
+}
+
 /* Lists in 'selected' the offered rows that sort before the worst row kept so far, and returns
  * their number. */
 static size_t select_better(struct sql_sorter *s, const struct sql_vector *vectors,
@@ -156,6 +179,7 @@ static size_t select_better(struct sql_sorter *s, const struct sql_vector *vecto
         offered.count =
             select_by_number(s->offered, s->worst->vector.values[0], offered.count, selected);
         offered.rows = selected;
+        offered.count = drop_worse_ties(s, selected, offered.count);
     }
     size_t kept = 0;
     for (uint32_t i = 0; i < offered.count; i++) {
@@ -166,6 +190,13 @@ static size_t select_better(struct sql_sorter *s, const struct sql_vector *vecto
         }
     }
     return kept;
+}
+
+struct sql_selection sql_sorter_select(struct sql_sorter *s, const struct sql_vector *keys,
+                                       size_t count, uint32_t *rows)
+{
+    struct sql_selection all = sql_all_rows(count);
+    return s->bounded ? (struct sql_selection){rows, select_better(s, keys, all, rows)} : all;
 }
 
 /* --- runs --- */

@@ -22,6 +22,10 @@ void sql_sorter_close(struct sql_sorter *s); /* NULL is fine */
 /* Adds at most a batch of rows. A NULL selection means the first 'count'. */
 void sql_sorter_add(struct sql_sorter *s, const struct sql_vector *vectors,
                     const uint32_t *selection, size_t count);
+/* Selects the rows with these keys that can still be among the needed ones. The result may point to
+ * 'rows', which has space for 'count' numbers. */
+struct sql_selection sql_sorter_select(struct sql_sorter *s, const struct sql_vector *keys,
+                                       size_t count, uint32_t *rows);
 /* Returns the next batch of sorted rows, in the manner of sql_spill_read(). */
 size_t sql_sorter_read(struct sql_sorter *s, const struct sql_vector **vectors);
 
