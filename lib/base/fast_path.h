@@ -54,6 +54,7 @@
     X(SERIES_PROBE, "series_probe")                                                                \
     X(BLOCK_STATISTICS, "block_statistics")                                                        \
     X(COLUMN_CACHE, "column_cache")                                                                \
+    X(GATHERED_ROWS, "gathered_rows")                                                              \
     X(LAST_ROWS, "last_rows")                                                                      \
     X(LITERAL_ROWS, "literal_rows")                                                                \
     X(USUAL_FIELDS, "usual_fields")                                                                \

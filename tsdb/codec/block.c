@@ -61,6 +61,10 @@ static size_t collect(struct encoder *x, const struct rows *rows, const struct r
     if (memchr(c->nulls + from, 0, to - from) == NULL) {
         return 0;
     }
+    if (!value_is_long(c->type) && bytes_is_zero(bytes_of(c->nulls + from, to - from))) {
+        memcpy(x->words, c->words + from, (to - from) * sizeof *x->words);
+        return to - from;
+    }
     memset(nulls, 0, LIMIT_BLOCK_ROWS_MAX / 8);
     size_t n = 0;
     for (size_t row = from; row < to; row++) {

@@ -518,6 +518,10 @@ _Static_assert((HASH_SLOTS & (HASH_SLOTS - 1)) == 0, "slots are found by a mask"
 static void add_to_dictionary(struct dictionary *d, size_t i)
 {
     struct bytes s = d->strings[i];
+    if (i > 0 && s.size + d->strings[i - 1].size == 0) { /* many columns are mostly empty */
+        d->places[i] = d->places[i - 1];
+        return;
+    }
     size_t slot = crc32c_bytes(s) & (HASH_SLOTS - 1);
     while (d->slots[slot] != 0) {
         size_t place = d->slots[slot] - 1U;

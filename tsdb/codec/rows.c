@@ -5,12 +5,14 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/short_copy.h"
 #include "tsdb/codec/column_loops.h"
 #include "tsdb/codec/string_handle.h"
 
 enum {
     COLUMNS_FULL = 64, /* tables with more columns get smaller batches */
     BATCH_MIN = 64,
+    FITTED_ROWS = 32, /* rows_fit() measures so many at once */
     ORDINARY_BLOCK_ROWS = 256,
     ORDINARY_BLOCK_HEAP_SIZE = 32 * LIMIT_KIB,
 };
@@ -98,6 +100,49 @@ struct bytes rows_string(const struct rows *r, uint64_t word)
     return rows_heap_string(buf_bytes(&r->heap), word);
 }
 
+static size_t sum_string_sizes(const uint64_t *handles, size_t count)
+{
+    size_t size = 0;
+    for (size_t i = 0; i < count; i++) {
+        size += string_handle_size(handles[i]);
+    }
+    return size;
+}
+
+static void append_heap_range(struct buf *to, struct bytes heap, size_t from, size_t end)
+{
+    if (from < end) {
+        CHECK(end <= heap.size);
+        CHECK(end - from <= to->capacity - to->size);
+        (void)short_copy(to->data + to->size, bytes_of(heap.data + from, end - from));
+        to->size += end - from;
+    }
+}
+
+/* Strings that are adjacent in 'heap' are copied together. */
+static void append_strings(struct buf *to, uint64_t *copies, struct bytes heap,
+                           const struct rows_column *c, size_t from, size_t count)
+{
+    const uint64_t *words = c->words + from;
+    const uint8_t *nulls = c->nulls + from;
+    buf_reserve(to, sum_string_sizes(words, count));
+    size_t first = 0;
+    size_t end = 0;
+    for (size_t i = 0, offset = to->size; i < count; i++) {
+        size_t size = string_handle_size(words[i]);
+        size_t source = (size_t)(words[i] >> STRING_HANDLE_SIZE_BITS);
+        if (source != end && size > 0) {
+            append_heap_range(to, heap, first, end);
+            first = source;
+            end = source;
+        }
+        copies[i] = nulls[i] == 0 ? string_handle_of(offset, size) : 0;
+        offset += size;
+        end += size;
+    }
+    append_heap_range(to, heap, first, end);
+}
+
 static void append_column(struct rows *dst, const struct rows *src, size_t column, size_t from,
                           size_t count)
 {
@@ -115,25 +160,7 @@ static void append_column(struct rows *dst, const struct rows *src, size_t colum
         memcpy(to->words + dst->count, c->words + from, count * sizeof *c->words);
         return;
     }
-    const uint64_t *words = c->words + from;
-    uint64_t *copies = to->words + dst->count;
-    size_t total = 0;
-    for (size_t i = 0; i < count; i++) {
-        total += string_handle_size(words[i]);
-    }
-    size_t offset = dst->heap.size;
-    if (total > 0) {
-        (void)buf_extend(&dst->heap, total);
-    }
-    struct bytes heap = buf_bytes(&src->heap);
-    for (size_t i = 0; i < count; i++) {
-        struct bytes text = string_handle_text(heap, words[i]);
-        if (text.size > 0) {
-            memcpy(dst->heap.data + offset, text.data, text.size);
-        }
-        copies[i] = c->nulls[from + i] == 0 ? string_handle_of(offset, text.size) : 0;
-        offset += text.size;
-    }
+    append_strings(&dst->heap, to->words + dst->count, buf_bytes(&src->heap), c, from, count);
 }
 
 void rows_append(struct rows *dst, const struct rows *src, size_t from, size_t to)
@@ -278,6 +305,15 @@ size_t rows_string_size(const struct rows *r, size_t row)
     return size;
 }
 
+static size_t size_of_strings(const struct rows *r, size_t from, size_t count)
+{
+    size_t size = 0;
+    for (const struct rows_column *c = r->columns; c < r->columns + r->column_count; c++) {
+        size += value_is_long(c->type) ? sum_string_sizes(c->words + from, count) : 0;
+    }
+    return size;
+}
+
 size_t rows_fit(const struct rows *r, size_t from, size_t size_max)
 {
     CHECK(from < r->count);
@@ -286,6 +322,13 @@ size_t rows_fit(const struct rows *r, size_t from, size_t size_max)
     }
     size_t size = rows_string_size(r, from);
     size_t to = from + 1;
+    for (; to + FITTED_ROWS <= r->count; to += FITTED_ROWS) {
+        size_t more = size_of_strings(r, to, FITTED_ROWS);
+        if (size + more > size_max) {
+            break;
+        }
+        size += more;
+    }
     while (to < r->count) {
         size += rows_string_size(r, to);
         if (size > size_max) {

@@ -7,6 +7,7 @@
 #include "base/memory_pool.h"
 #include "base/work_threads.h"
 #include "tsdb/codec/bundle.h"
+#include "tsdb/codec/string_handle.h"
 
 enum {
     SLOTS_PER_THREAD = 8,
@@ -53,14 +54,23 @@ void block_plan_encode(const struct block_plan *p, struct buf *out)
     }
 }
 
+static size_t words_size_of(const struct block_plan *p)
+{
+    return p->entry.row_count * (p->rows->column_count + 1) * sizeof(uint64_t);
+}
+
 static size_t input_size_of(const struct block_plan *p)
 {
     if (p->rows == NULL) {
         return p->encoded.size;
     }
-    size_t size = p->entry.row_count * (p->rows->column_count + 1) * sizeof(uint64_t);
-    for (size_t i = 0; p->rows->heap.size > 0 && i < p->entry.row_count; i++) {
-        size += rows_string_size(p->rows, p->from + i);
+    size_t size = words_size_of(p);
+    for (size_t i = 0; i < p->rows->column_count; i++) {
+        const struct rows_column *c = &p->rows->columns[i];
+        size_t count = value_is_long(c->type) ? p->entry.row_count : 0;
+        for (size_t row = 0; row < count; row++) {
+            size += string_handle_size(c->words[p->from + row]);
+        }
     }
     return size;
 }
@@ -75,6 +85,7 @@ static void hand_over(struct slot *s)
 {
     struct block_plan *p = &s->plan;
     rows_init_like(&s->copy.rows, p->rows);
+    buf_reserve(&s->copy.rows.heap, s->input_size - words_size_of(p));
     rows_append(&s->copy.rows, p->rows, p->from, p->from + p->entry.row_count);
     if (p->shared != NULL) {
         CHECK(p->entry.row_count == p->shared->rows.count);

@@ -6,7 +6,10 @@
 #include <stdlib.h>
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
+#include "base/short_copy.h"
+#include "tsdb/codec/string_handle.h"
 #include "tsdb/store/row_journal.h"
 
 /* At this many moves per row, insertion sort is about as slow as qsort(). */
@@ -385,9 +388,151 @@ prefetch_row(const struct rows *rows, const struct memory_chunk *c, size_t row)
     }
 }
 
+/* --- rows with strings --- */
+
+/* step_of() allows few such rows at once. So they are first copied in larger groups, column by
+ * column, until a group turns out to be too large. */
+enum { GATHERED_ROWS_MIN = 4, GATHERED_ROWS_MAX = 128 };
+
+struct gathered_rows {
+    size_t count;
+    const struct memory_chunk *chunks[GATHERED_ROWS_MAX];
+    size_t rows[GATHERED_ROWS_MAX];
+};
+
+/* Adds a row, unless there are enough or its values need a conversion. */
+static bool gather_row(struct gathered_rows *g, const struct rows *rows, size_t max,
+                       const struct memory_chunk *c, size_t row)
+{
+    if (g->count == GATHERED_ROWS_MAX || rows->count + g->count >= max || c->table != rows->table ||
+        c->is_sparse) {
+        return false;
+    }
+    g->chunks[g->count] = c;
+    g->rows[g->count++] = row;
+    return true;
+}
+
+/* Sets the null flags, and the words of a column of numbers. */
+static void gather_words(const struct gathered_rows *g, struct rows_column *column, size_t at)
+{
+    uint64_t *words = column->words + at;
+    uint8_t *nulls = column->nulls + at;
+    bool is_flag = column->type == VALUE_BOOL;
+    bool is_long = value_is_long(column->type);
+    for (size_t i = 0, count = g->count; i < count;) {
+        const struct memory_chunk *c = g->chunks[i];
+        const uint8_t *bits = memory_chunk_nulls(c, column->place);
+        const uint8_t *values = memory_chunk_values(c, column->place);
+        for (; i < count && g->chunks[i] == c; i++) {
+            size_t row = g->rows[i];
+            nulls[i] = __atomic_load_n(bits + row / 8, __ATOMIC_RELAXED) >> (row % 8) & 1;
+            if (nulls[i] != 0 || is_long) {
+                words[i] = 0;
+            } else if (is_flag) {
+                words[i] = values[row];
+            } else {
+                memcpy(&words[i], values + row * sizeof *words, sizeof *words);
+            }
+        }
+    }
+    column->any_null |= memchr(nulls, 1, g->count) != NULL;
+}
+
+/* Returns false if the strings would fill the batch. */
+static bool gather_strings(const struct gathered_rows *g, struct rows *rows,
+                           const struct rows_column *column)
+{
+    uint64_t *words = column->words + rows->count;
+    const uint8_t *nulls = column->nulls + rows->count;
+    struct bytes texts[GATHERED_ROWS_MAX];
+    size_t count = g->count;
+    size_t end = rows->heap.size;
+    for (size_t i = 0; i < count; i++) {
+        texts[i] = (struct bytes){0};
+        if (nulls[i] == 0) {
+            texts[i] = memory_chunk_string(g->chunks[i], column->place, g->rows[i]);
+            words[i] = string_handle_of(end, texts[i].size);
+            end += texts[i].size;
+        }
+    }
+    if (end >= ROWS_HEAP_SIZE) {
+        return false;
+    }
+    uint8_t *to = buf_extend(&rows->heap, end - rows->heap.size);
+    for (size_t i = 0; i < count; i++) {
+        to = short_copy(to, texts[i]);
+    }
+    return true;
+}
+
+/* Appends all of the rows, or none if they are too few or would fill the batch. */
+static bool put_gathered(const struct gathered_rows *g, struct rows *rows)
+{
+    if (g->count < GATHERED_ROWS_MIN || !fast_path_take(FAST_PATH_GATHERED_ROWS)) {
+        return false;
+    }
+    size_t heap_size = rows->heap.size;
+    rows_reserve(rows, g->count);
+    for (size_t i = 0; i < rows->column_count; i++) {
+        struct rows_column *column = &rows->columns[i];
+        gather_words(g, column, rows->count);
+        if (value_is_long(column->type) && !gather_strings(g, rows, column)) {
+            rows->heap.size = heap_size;
+            return false;
+        }
+    }
+    for (size_t i = 0; i < g->count; i++) {
+        rows->times[rows->count++] = memory_chunk_times(g->chunks[i])[g->rows[i]];
+    }
+    return true;
+}
+
+static bool gather_ordered(struct memory_source *s, struct rows *rows, size_t max)
+{
+    struct gathered_rows g;
+    g.count = 0;
+    size_t at = s->piece_at;
+    size_t taken = 0; /* rows of that piece */
+    while (at < s->piece_count &&
+           gather_row(&g, rows, max, s->pieces[at].chunk, s->pieces[at].from + taken)) {
+        taken = s->pieces[at].from + taken + 1 < s->pieces[at].to ? taken + 1 : 0;
+        at += taken == 0 ? 1 : 0;
+    }
+    if (!put_gathered(&g, rows)) {
+        return false;
+    }
+    s->piece_at = at;
+    if (taken > 0) {
+        s->pieces[at].from += taken;
+    }
+    return true;
+}
+
+static bool gather_sorted(struct memory_source *s, struct rows *rows, size_t max)
+{
+    struct gathered_rows g;
+    g.count = 0;
+    for (size_t at = s->place_at; at < s->place_count; at++) {
+        const struct memory_place *p = &s->places[at];
+        bool merges = s->merges && at + 1 < s->place_count && p[1].time == p->time;
+        if (merges || !gather_row(&g, rows, max, s->pieces[p->chunk].chunk, p->row)) {
+            break;
+        }
+    }
+    bool is_put = put_gathered(&g, rows);
+    s->place_at += is_put ? g.count : 0;
+    return is_put;
+}
+
+/* --- batches --- */
+
 static void next_ordered(struct memory_source *s, struct rows *rows, size_t max)
 {
     size_t step = step_of(rows, max);
+    for (bool gathers = step < GATHERED_ROWS_MAX && rows_have_strings(rows); gathers;) {
+        gathers = gather_ordered(s, rows, max);
+    }
     while (s->piece_at < s->piece_count && rows->count < max && rows->heap.size < ROWS_HEAP_SIZE) {
         struct memory_piece *p = &s->pieces[s->piece_at];
         size_t left = max - rows->count < step ? max - rows->count : step;
@@ -459,6 +604,9 @@ static void next_sorted(struct memory_source *s, struct rows *rows, size_t max)
     size_t left = s->place_count - s->place_at;
     size_t step = step_of(rows, max);
     rows_reserve(rows, left < max ? left : max);
+    for (bool gathers = step < GATHERED_ROWS_MAX && rows_have_strings(rows); gathers;) {
+        gathers = gather_sorted(s, rows, max);
+    }
     while (s->place_at < s->place_count && rows->count < max && rows->heap.size < ROWS_HEAP_SIZE) {
         size_t count = count_neighbours(s, max - rows->count < step ? max - rows->count : step);
         if (count > 1) {

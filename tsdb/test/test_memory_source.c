@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/store/memory_source.h"
 
+#include "base/fast_path.h"
 #include "testkit/test.h"
 #include "tsdb/test/random_batch.h"
 
@@ -195,4 +196,76 @@ TEST(memory_source, batches_of_long_strings_are_short)
     mem_free(text);
     memtable_close(m);
     table_unref(t);
+}
+
+/* Most rows have a string, of which some are long enough to end a batch. The others have a number. */
+static void append_mixed_rows(struct memtable *m, struct table *t, struct series *s,
+                              enum order order)
+{
+    static uint8_t text[LIMIT_STRING_SIZE_MAX];
+    struct random random = random_seeded(1);
+    for (uint64_t i = 0; i < 1000; i++) {
+        uint8_t time[8];
+        bytes_put_u64(time, order == RISING ? i : random_below(&random, 20000));
+        if (random_chance(&random, 1, 5)) {
+            append_one(m, t, s, (struct one_row){5, (int64_t)bytes_get_u64(time), i});
+            continue;
+        }
+        bytes_put_u64(text, random_u64(&random));
+        struct bytes string = bytes_of(text, i % 20 == 0 ? sizeof text : i % 41);
+        struct write_column columns[] = {
+            {.place = 0, .type = VALUE_TIMESTAMP, .values = {time, sizeof time}},
+            {.place = 4, .type = VALUE_STRING, .strings = &string},
+        };
+        uint32_t absent[] = {1, 2, 3};
+        const struct write_batch w = {.table = t,
+                                      .row_count = 1,
+                                      .column_count = 2,
+                                      .columns = columns,
+                                      .absent_count = 3,
+                                      .absent = absent};
+        memtable_append(m, s, 5, &w, 0, 1);
+    }
+}
+
+static void read_without(const char *off, const struct memory_series *s, size_t max,
+                         struct rows *all)
+{
+    struct err e;
+    struct memory_source source;
+    struct rows batch;
+    EXPECT_OK(fast_path_configure(off, NULL, &e));
+    rows_init(all, s->first->table, all_places, 4);
+    rows_init_like(&batch, all);
+    memory_source_init(&source, s, &(struct memory_range){.index = 5, .from = 3, .until = 19000});
+    do {
+        memory_source_next(&source, &batch, max);
+        EXPECT(batch.count <= max);
+        rows_append(all, &batch, 0, batch.count);
+    } while (batch.count > 0);
+    memory_source_deinit(&source);
+    rows_deinit(&batch);
+}
+
+TEST(memory_source, gathered_rows_equal_those_that_are_copied_one_by_one)
+{
+    static const enum dedup_rule rules[] = {DEDUP_OVERRIDE, DEDUP_MERGE};
+    for (size_t i = 0; i < 8; i++) {
+        struct table *t = example_table();
+        t->columns[4].size_max = LIMIT_STRING_SIZE_MAX;
+        struct series *s = add_series(t, 1, "a");
+        struct memtable *m = memtable_new(1, rules[i / 4]);
+        struct rows plain;
+        struct rows gathered;
+        size_t max = i / 2 % 2 == 0 ? 133 : LIMIT_BLOCK_ROWS_MAX;
+        append_mixed_rows(m, t, s, i % 2 == 0 ? RISING : RANDOM);
+        read_without("gathered_rows", memtable_find(m, s), max, &plain);
+        read_without("", memtable_find(m, s), max, &gathered);
+        EXPECT(plain.count > 900);
+        EXPECT(same_rows(&plain, &gathered));
+        rows_deinit(&plain);
+        rows_deinit(&gathered);
+        memtable_close(m);
+        table_unref(t);
+    }
 }
