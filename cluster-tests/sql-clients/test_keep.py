@@ -12,6 +12,7 @@ from harness import SqlCluster, web
 
 DAY = 1704067200  # 2024-01-01, in seconds
 KEEP = "KEEP ROWS FOR 30d, 1h FOR 60d, 1d FOREVER"
+HYPERTABLE = "(ts timestamptz) WITH (tsdb.hypertable"
 TOTALS = """SELECT time_bucket('1 day', time), room, floor, count(*), sum(heat), min(heat),
         max(n), first(state, time), last(state, time), bool_or(ok)
     FROM air GROUP BY 1, 2, 3 ORDER BY 1, 2, 3;
@@ -180,6 +181,63 @@ class Keep(fixture.ClientTest):
         self.query(f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 9d;\n"
                    f"\\! psql -Xc '{create}' '{self.dsn}'\nCOMMIT")
         self.assertEqual(self.retentions()["other"], "9d")
+
+    def test_later_hypertables_get_a_keep_without_levels(self):
+        self.query(f"""ALTER DATABASE {self.database} KEEP ROWS FOR 3d;
+            CREATE TABLE made {HYPERTABLE});
+            CREATE TABLE filled (n int, ts timestamptz);
+            INSERT INTO filled VALUES (1, '2001-01-01');
+            SELECT create_hypertable('filled', 'ts', migrate_data => true);
+            CREATE TABLE keyed (ts timestamptz PRIMARY KEY);
+            SELECT create_hypertable('keyed', 'ts');
+            BEGIN; ALTER DATABASE {self.database} SET default_keep = 'ROWS FOR 5d';
+            CREATE TABLE inside (ts timestamp, k text); SELECT create_hypertable('inside', 'ts');
+            ALTER TABLE inside SET (tsdb.segmentby = 'k'); COMMIT; CHECKPOINT""")
+        self.assertLessEqual({"made": "3d", "filled": "3d", "keyed": "3d", "inside": "5d"}.items(),
+                             self.retentions().items())
+        self.assertIn("retention_start", self.query("SHOW CREATE TABLE filled"))
+        self.assertEqual(self.query("SELECT n FROM filled"), "1")
+        self.query("ALTER TABLE filled SET (retention_start = '2000-01-01'); CHECKPOINT")
+        self.cluster.wait("the expiry", lambda: self.query("SELECT count(*) FROM filled") == "0")
+
+    def test_a_hypertable_can_stay_without_the_keep_of_its_database(self):
+        self.query(f"""ALTER DATABASE {self.database} KEEP ROWS FOR 3d;
+            CREATE TABLE zero {HYPERTABLE}, retentions = '0');
+            CREATE TABLE own {HYPERTABLE}, keep = 'off');
+            CREATE TABLE freed {HYPERTABLE}); SELECT remove_retention_policy('freed');
+            ALTER TABLE freed ADD v int""")
+        create = "CREATE TABLE counted (n int) WITH (tsdb.hypertable, tsdb.partition_column = 'n')"
+        self.assertIn("no timestamp", self.run_program("psql", "-Xc", create, self.dsn).stderr)
+        self.query(self.query("SHOW CREATE TABLE freed").split("|")[1].replace("freed", "dumped"))
+        self.query("CHECKPOINT; DROP TABLE zero; RESTORE TABLE zero")
+        for table in "zero", "own", "freed", "counted", "dumped":
+            self.assertNotIn("retentions", self.query(f"SHOW CREATE TABLE {table}"))
+
+    def test_only_keep_covers_hypertables_also_in_copies_of_the_database(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for clauses, covers in ((["KEEP ROWS FOR 30d", "DROP HISTORY"], True),
+                                (["SET RETENTIONS = 30d"], False), ([KEEP, "DROP HISTORY"], False)):
+            name = self.new_database()
+
+            def check(table):
+                text = self.cluster.psql(
+                    f"CREATE TABLE {table} {HYPERTABLE}); SHOW CREATE TABLE {table}",
+                    self.node, name)
+                self.assertEqual("30d" in text, covers, (clauses, text))
+                self.assertIn("30d", self.query(f"SHOW CREATE DATABASE {name}"))
+
+            self.query(";".join(f"ALTER DATABASE {name} {clause}" for clause in clauses))
+            check("original")
+            dump = self.run_program("pg_dump", "-C", self.cluster.dsn(self.node, name)).stdout
+            self.cluster.run("export", name, str(folder / name))
+            drop = f"CHECKPOINT; DROP DATABASE {name} CASCADE;"
+            self.query(f"{drop} RESTORE DATABASE {name}")
+            check("restored")
+            self.query(drop + dump)
+            check("dumped")
+            self.query(drop)
+            self.cluster.run("import", str(folder / name))
+            check("imported")
 
     def test_dumps_and_notices_state_a_keep_without_levels(self):
         self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 3d")

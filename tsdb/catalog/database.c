@@ -158,7 +158,8 @@ static bool are_settings(struct bytes settings)
 
 void database_encode(const struct database *d, uint32_t cluster_version, struct buf *out)
 {
-    bool has_history = cluster_version >= CLUSTER_VERSION_5 && d->history.level_count > 0;
+    bool has_history = (cluster_version >= CLUSTER_VERSION_5 && d->history.level_count > 0) ||
+                       (cluster_version >= CLUSTER_VERSION_6 && d->history.is_own);
     buf_put_str(out, d->name);
     if (cluster_version >= CLUSTER_VERSION_2) {
         buf_put_varint(out, d->retention_ms | (has_history ? RETENTION_HAS_HISTORY : 0));

@@ -153,8 +153,14 @@ bool history_follows_database(const struct table *t)
     return table_can_have_history(t) && !t->declared.history.is_own && !t->declared.is_filling;
 }
 
+bool history_keeps_only_rows(const struct database *d)
+{
+    return d != NULL && d->history.is_own && d->retention_ms > 0;
+}
+
 /* Gives *t the policy of its database. A replacing table got its retention when it was created,
- * but a hypertable takes that of its database only under KEEP. */
+ * but a hypertable takes that of its database only under KEEP. Without levels, SQL does that:
+ * a table that was restored without a retention would look like a new one here. */
 static enum err_code inherit(struct catalog *c, const struct table **t, struct err *e)
 {
     const struct database *d = catalog_find_database(c, bytes_str((*t)->database));
@@ -302,18 +308,20 @@ enum err_code history_change_database(const struct catalog *c, struct bytes requ
     }
     struct catalog *n = catalog_copy(c);
     struct database *d = &n->databases[place];
-    /* From cluster version 6, a start without levels is a KEEP that only sets the retention. */
-    bool is_rows_only =
-        r.policy.level_count == 0 && r.start_ms != 0 && c->cluster_version >= CLUSTER_VERSION_6;
+    /* From cluster version 6, a KEEP can lack levels. DROP HISTORY has no start or retention. */
+    bool is_rows_only = r.policy.level_count == 0 && (r.start_ms != 0 || r.retention_ms != 0) &&
+                        c->cluster_version >= CLUSTER_VERSION_6;
     r.drops = r.policy.level_count == 0 && !is_rows_only;
     code = check_levels(&d->history, &r, d->name, e);
+    bool is_own = r.drops ? d->history.is_own : is_rows_only;
     d->history = r.policy;
+    d->history.is_own = is_own;
     d->history_start_ms = is_rows_only ? 0 : r.start_ms;
     if (!r.drops) {
         d->retention_ms = r.retention_ms;
     }
     struct table_range range = catalog_tables_of(c, r.database);
-    bool imposes = r.policy.level_count == 0 || r.start_ms != 0;
+    bool imposes = r.drops || r.start_ms != 0;
     for (size_t i = range.first; imposes && i < range.end && code == ERR_OK; i++) {
         code = impose(n, catalog_table(c, i), &r, e);
     }

@@ -32,6 +32,9 @@ size_t history_levels_of(const struct catalog *c, const struct table *t,
                          const struct table *out[ROLLUP_LEVELS_MAX]);
 /* Whether a KEEP of its database applies to 't'. */
 bool history_follows_database(const struct table *t);
+/* Whether the retention of 'd' stems from a KEEP without levels, which cluster version 6 records as
+ * 'is_own' in its policy. Unlike RETENTIONS, that covers later hypertables. 'd' may be NULL. */
+bool history_keeps_only_rows(const struct database *d);
 
 /* Returns a copy of 'c' whose levels have the measures of its cluster version, which has just risen. The caller owns it. NULL: no level changes, or the catalog has no room for that. */
 struct catalog *history_upgrade(const struct catalog *c);

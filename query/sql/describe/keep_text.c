@@ -3,6 +3,7 @@
 #include "sql/describe/keep_text.h"
 
 #include "sql/core/sql_strings.h"
+#include "tsdb/catalog/history.h"
 
 static const char *without_keyword(struct sql_arena *a, struct buf *clause)
 {
@@ -30,7 +31,7 @@ const char *keep_text_of_table(struct sql_arena *a, const struct table *t)
 
 const char *keep_text_of_database(struct sql_arena *a, const struct database *d)
 {
-    if (d == NULL || (d->history.level_count == 0 && d->retention_ms == 0)) {
+    if (d == NULL || (d->history.level_count == 0 && !history_keeps_only_rows(d))) {
         return NULL;
     }
     struct buf text = {0};

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of pg_catalog that describe databases, relations, columns and comments. */
+#include "base/text/duration.h"
 #include "proto/cluster_version.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_bucket_tables.h"
@@ -38,8 +39,15 @@ static void fill_database_settings(struct sql_row *r)
             sql_names_add(r->arena, &items, sql_printf(r->arena, "%s=%s", s.name, s.value));
         }
         const char *keep = keep_text_of_database(r->arena, d);
-        if (keep != NULL && catalog_cluster_version(r->context->catalog) >= CLUSTER_VERSION_5) {
+        if (keep != NULL) {
             sql_names_add(r->arena, &items, sql_printf(r->arena, KEEP_SETTING "=%s", keep));
+        } else if (d != NULL && d->retention_ms > 0 &&
+                   catalog_cluster_version(r->context->catalog) >= CLUSTER_VERSION_5) {
+            /* Restored as a KEEP, this default would begin to cover hypertables. */
+            char period[DURATION_TEXT_SIZE];
+            sql_names_add(
+                r->arena, &items,
+                sql_printf(r->arena, "retentions=%s", duration_print(d->retention_ms, period)));
         }
         if (items.count > 0) {
             sql_row_integer(r, "setdatabase", sql_database_oid(name));

@@ -91,6 +91,9 @@ static void convert(struct sql_execution *x, const struct table *t, const struct
         sql_hint(x->context,
                  "Add migrate_data => true to copy its rows. Its writers wait meanwhile.");
     }
+    if (table_has_row_ids(t)) {
+        draft_inherit_retention(&d);
+    }
     table_draft_put(&d);
 }
 

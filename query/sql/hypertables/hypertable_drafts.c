@@ -2,6 +2,8 @@
 /* Turns draft table definitions into hypertables, and chooses their primary tags. */
 #include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
+#include "sql/statements/keep_clause.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/time_unit.h"
 
 bool check_time_series(struct sql_context *c, const struct table *t)
@@ -369,16 +371,37 @@ static void notify_of_types(const struct table_draft *d)
     }
 }
 
-static void leave_replacing(struct table_draft *d)
+void draft_inherit_retention(struct table_draft *d)
+{
+    struct sql_context *c = d->x->context;
+    struct table *t = d->table;
+    const struct database *home = catalog_find_database(c->catalog, bytes_str(t->database));
+    if (sql_failed(c) || !history_keeps_only_rows(home)) {
+        return;
+    }
+    if (!table_can_have_history(t)) {
+        sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
+                           "the KEEP of its database skips \"%.63s\", because its time is no "
+                           "timestamp: use ALTER TABLE ... KEEP",
+                           t->name);
+        return;
+    }
+    t->retention_ms = home->retention_ms;
+    t->retention_start_ms = keep_start_ms(c);
+    keep_tell_of_start(d->x, &(struct keep_clause){.rows_ms = t->retention_ms});
+}
+
+static void leave_replacing(struct table_draft *d, const char *time)
 {
     struct table *t = d->table;
     const struct database *home =
         catalog_find_database(d->x->context->catalog, bytes_str(t->database));
+    bool stays_under_keep = history_keeps_only_rows(home) && strcmp(time, t->columns[0].name) == 0;
     notify_of_types(d);
     restore_timestamps(d);
     declare_key(d);
     if (t->retention_ms > 0 && home != NULL && t->retention_ms == home->retention_ms &&
-        !table_has_history(t)) {
+        !table_has_history(t) && !stays_under_keep) {
         t->retention_ms = 0;
         sql_notify(d->x,
                    "the rows of \"%.63s\" no longer expire, because a hypertable does not inherit "
@@ -418,7 +441,7 @@ void draft_make_hypertable(struct table_draft *d, const char *time, const struct
         return;
     }
     if (table_traits(t)->replaces_duplicates) {
-        leave_replacing(d);
+        leave_replacing(d, time);
     }
     for (size_t i = 0; i < t->declared.constraint_count && !sql_failed(c); i++) {
         check_hypertable_key(c, time, &t->declared.constraints[i]);

@@ -134,6 +134,11 @@ void draft_apply_options(struct table_draft *d, const struct create_table *t)
             draft_set_time_unit(d, options->unit_ns);
         }
         d->table->retention_ms = t->retention_ms;
+        /* A dump states the kind, and omits the retention of a table that has none. */
+        if (!t->has_retention && !t->has_kind && t->options[OPTION_KEEP] == NULL &&
+            t->options[OPTION_INHERITED_KEEP] == NULL) {
+            draft_inherit_retention(d);
+        }
         draft_apply_keep(d, t);
         retention_start_apply_option(d, t->options[OPTION_RETENTION_START]);
         if (t->has_kind) {

@@ -14,6 +14,9 @@
 /* Turns a draft table of another kind into a hypertable. If 'tags' is NULL, the tags are inferred
  * from its keys and indexes. */
 void draft_make_hypertable(struct table_draft *d, const char *time, const struct sql_list *tags);
+/* Gives a new hypertable the retention of its database's KEEP without levels, if there is one. It
+ * starts in a day, because a converted table may have old rows. */
+void draft_inherit_retention(struct table_draft *d);
 /* Sets the primary tags of a draft. Fields that cannot be tags are left out with a notice. Returns
  * false if the tags stay unchanged. */
 bool draft_set_tags(struct table_draft *d, struct sql_list tags);

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Restores what belongs to a database as a whole: its definition, settings and rules. Also names
  * the grants that are lost. */
+#include "sql/describe/keep_text.h"
 #include "sql/restore/restorer.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/keep_clause.h"
 #include "tsdb/access/access.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/query/row_batches.h"
 
@@ -77,6 +79,8 @@ static void plan_default_keep(struct restorer *r, const struct database *old,
         struct buf text = {0};
         history_policy_print(&merged, is_longer ? old->retention_ms : live->retention_ms, &text);
         r->default_keep = sql_keep_buf(r->x->arena, &text) + strlen("KEEP ");
+    } else if (r->creates_database && history_keeps_only_rows(old)) {
+        r->default_keep = keep_text_of_database(r->x->arena, old);
     }
 }
 

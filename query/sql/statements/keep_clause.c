@@ -274,7 +274,8 @@ static bool propose(struct sql_execution *x, const char *name, const struct keep
 {
     struct buf policy = {0};
     struct buf body = {0};
-    CHECK(k->drops == (k->policy.level_count == 0 && (start_ms == 0 || !has_database_steps(x))));
+    bool sets_retention = has_database_steps(x) && (start_ms != 0 || k->rows_ms != 0);
+    CHECK(k->drops == (k->policy.level_count == 0 && !sets_retention));
     history_policy_encode(&k->policy, &policy);
     wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
     wire_put_bytes(&body, PB_KEEP_HISTORY_POLICY, buf_bytes(&policy));
@@ -397,10 +398,15 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
         keep_tell_of_start(x, k);
     }
     if (k->rows_ms > 0) {
-        sql_session_notice(x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
-                           "in tables that are created later, rows older than %s expire at once; "
-                           "a later hypertable needs its own KEEP",
-                           period_text(x->arena, k->rows_ms));
+        sql_session_notice(
+            x->session, "NOTICE", SQLSTATE_SUCCESSFUL_COMPLETION,
+            "in replacing tables that are created later, rows older than %s expire at once",
+            period_text(x->arena, k->rows_ms));
+    }
+    if (k->rows_ms > 0 && !has_database_steps(x)) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
+                           "later hypertables get this retention only from cluster version 6 on: "
+                           "repeat the statement after `tidemark upgrade finalize`");
     }
     tell_of_tables(x, before, name, k);
 }
@@ -458,7 +464,9 @@ void keep_set_default(struct sql_execution *x, const char *name, const char *tex
         if (k->policy.level_count > 0) {
             (void)propose(x, name, k, 0, false);
         } else if (check_database_levels(c, name, k)) {
-            (void)set_default_retention(x, name, k->rows_ms);
+            (void)(has_database_steps(x) && k->rows_ms > 0
+                       ? propose(x, name, k, 0, true)
+                       : set_default_retention(x, name, k->rows_ms));
         }
     }
 }

@@ -112,10 +112,11 @@ static void run_create_database(struct sql_execution *x)
     }
     struct buf text = {0};
     sql_print_database(d, &text);
-    if (d->history.level_count > 0) {
+    const char *keep = keep_text_of_database(x->arena, d);
+    if (keep != NULL) {
         buf_printf(&text, ";\nALTER DATABASE ");
         sql_quote_name(bytes_str(d->name), &text);
-        buf_printf(&text, " KEEP %s", keep_text_of_database(x->arena, d));
+        buf_printf(&text, " KEEP %s", keep);
     }
     add_named(x, d->name, &text);
 }

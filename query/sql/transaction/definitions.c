@@ -195,16 +195,19 @@ static bool define_now(struct sql_transaction *t, struct sql_context *c,
 
 /* --- choosing when DDL takes effect --- */
 
-/* A database's DROP HISTORY, which has no start, remains a command of its own where it can, because
- * a full disk accepts that. */
+/* A database's DROP HISTORY, which has no start or retention, remains a command of its own where it
+ * can, because a full disk accepts that. */
 static bool is_database_step(const struct sql_transaction *t, const struct sql_definition *d)
 {
     if (d->kind != COMMAND_KEEP_HISTORY) {
         return d->kind == COMMAND_ALTER_DATABASE;
     }
     uint64_t start_ms = 0;
-    const struct wire_target fields[] = {wire_to_uint(PB_KEEP_HISTORY_START_MS, &start_ms)};
-    return t->definitions.steps.size > 0 || (WIRE_READ(d->body, fields) && start_ms != 0);
+    uint64_t retention_ms = 0;
+    const struct wire_target fields[] = {wire_to_uint(PB_KEEP_HISTORY_START_MS, &start_ms),
+                                         wire_to_uint(PB_KEEP_HISTORY_RETENTION_MS, &retention_ms)};
+    return t->definitions.steps.size > 0 ||
+           (WIRE_READ(d->body, fields) && (start_ms != 0 || retention_ms != 0));
 }
 
 static bool can_be_step(struct sql_transaction *t, const struct sql_definition *d)

@@ -161,10 +161,11 @@ static void bind_export(struct sql_binding *b)
 
 static void print_settings(struct sql_arena *a, const struct database *d, struct buf *out)
 {
-    if (d != NULL && d->history.level_count > 0) {
+    const char *keep = keep_text_of_database(a, d);
+    if (d != NULL && keep != NULL) {
         buf_printf(out, "ALTER DATABASE ");
         sql_quote_name(bytes_str(d->name), out);
-        buf_printf(out, " SET " KEEP_SETTING " = '%s';\n", keep_text_of_database(a, d));
+        buf_printf(out, " SET " KEEP_SETTING " = '%s';\n", keep);
     }
     struct database_setting setting;
     for (size_t offset = 0; d != NULL && database_next_setting(d, &offset, &setting);) {

@@ -130,7 +130,9 @@ const char *expiring_rows_describe(struct sql_execution *x, const struct table *
 {
     bool is_shorter = before->retention_ms == 0 || after->retention_ms < before->retention_ms ||
                       after->retention_start_ms < before->retention_start_ms;
-    if (after->retention_ms == 0 || !is_shorter || sql_failed(x->context)) {
+    /* A table that is only now becoming a hypertable has no time by which to count. */
+    bool is_ordinary = table_is_base_table(before) && table_has_row_ids(before);
+    if (after->retention_ms == 0 || !is_shorter || is_ordinary || sql_failed(x->context)) {
         return NULL;
     }
     struct tally tally = count_expiring(x, before, after->retention_ms);
