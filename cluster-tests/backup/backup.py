@@ -8,6 +8,7 @@ import signal
 import subprocess
 import tempfile
 import unittest
+from base64 import b64encode
 
 from harness import SqlCluster, take_programs
 
@@ -18,7 +19,7 @@ MIB = 1024 * 1024
 def load(cluster, first, count):
     """Writes rows of about 1 KiB that do not compress."""
     noise = random.Random(first)
-    lines = "".join(f'm,host=h{i % 7} text="{noise.randbytes(500).hex()}" {i}\n'
+    lines = "".join(f'm,host=h{i % 7} text="{b64encode(noise.randbytes(750)).decode()}" {i}\n'
                     for i in range(first, first + count))
     subprocess.run(cluster.command("import", "--lines", "d", "-"), input=lines,
                    text=True, check=True, capture_output=True, timeout=120)

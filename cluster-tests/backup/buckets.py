@@ -5,6 +5,7 @@ buckets.py PROGRAMS [unittest options]
 TIDEMARK_ROUNDS=full adds a cluster with a failover, large files, and many killed prunings.
 """
 
+import base64
 import concurrent.futures
 import contextlib
 import json
@@ -49,7 +50,8 @@ def tidemark(*arguments, check=True, **variables):
 def write(cluster, first, count, size=100):
     """Writes rows that do not compress."""
     noise = random.Random(first)
-    lines = "".join(f'm,host=h{i % 3} text="{noise.randbytes(size // 2).hex()}" {i}\n'
+    lines = "".join(f'm,host=h{i % 3} '
+                    f'text="{base64.b64encode(noise.randbytes(size * 3 // 4)).decode()}" {i}\n'
                     for i in range(first, first + count))
     subprocess.run(cluster.command("--timeout=60s", "import", "--lines", "d", "-"),
                    input=lines, text=True, check=True, capture_output=True, timeout=120)

@@ -22,8 +22,9 @@ enum {
     /* If DECIMAL needs at most this many bytes per value, no other encoding is tried. */
     DECIMAL_GOOD_SIZE = 2,
     HASH_SLOTS = 2 * N_MAX,
-    /* An encoding that is slower to decode must save one byte in so many. */
-    SLOWER_GAIN_SHARE = 5,
+    /* These encodings are slower to decode, so they must shrink a column to so many tenths. */
+    REPEATS_TENTHS_MAX = 8,
+    COMPRESSED_TENTHS_MAX = 7,
     REPEATS_COUNT_MIN = 16,
     /* Limits on the bytes of a column's strings, and their least mean size, for compression. */
     COMPRESSED_SIZE_MIN = 512,
@@ -209,12 +210,6 @@ static bool get_tagged_numbers(struct bytes data, uint64_t *words, size_t n)
 
 /* --- integers that repeat --- */
 
-/* The most bytes with which an encoding that is slower to decode replaces one of 'size' bytes. */
-static size_t size_to_beat(size_t size)
-{
-    return size - size / SLOWER_GAIN_SHARE;
-}
-
 struct repeats {
     size_t count;
     uint64_t distinct[N_MAX];
@@ -228,7 +223,7 @@ static bool find_repeats(const uint64_t *words, size_t n, size_t size, struct re
     unsigned slot_bits = bits_width(n - 1) + 2;
     memset(r->slots, 0, sizeof *r->slots << slot_bits);
     size_t word_bits = size * 8 / n;
-    size_t bits_max = size_to_beat(size) * 8;
+    size_t bits_max = size * 8 * REPEATS_TENTHS_MAX / 10;
     size_t count = 0;
     for (size_t i = 0; i < n; i++) {
         size_t slot = words[i] * UINT64_C(0x9e3779b97f4a7c15) >> (64 - slot_bits);
@@ -264,7 +259,7 @@ static bool put_repeats(struct buf *out, size_t at, const uint64_t *words, size_
         put_tagged_numbers(&distinct, r->distinct, r->count, false);
         places = packing_plan(r->places, n);
         size_t head_size = bytes_varint_size(r->count) + bytes_varint_size(distinct.size);
-        gains = head_size + distinct.size + places.size <= size_to_beat(size);
+        gains = head_size + distinct.size + places.size <= size * REPEATS_TENTHS_MAX / 10;
     }
     if (gains) {
         out->size = at;
@@ -617,7 +612,8 @@ static bool compress_listed(struct buf *out, const struct string_list *l, enum e
     size_t at = out->size - l->text_size;
     struct buf compressed = {0};
     compressed_text_put(&compressed, bytes_of(out->data + at, l->text_size));
-    bool gains = l->before.size + compressed.size + l->after.size <= size_to_beat(listed_size(l));
+    bool gains = l->before.size + compressed.size + l->after.size <=
+                 listed_size(l) * COMPRESSED_TENTHS_MAX / 10;
     if (gains) {
         out->size = at;
         buf_put_blob(out, buf_bytes(&compressed));

@@ -342,11 +342,11 @@ TEST(encoding, long_strings_are_compressed_if_the_set_allows_it)
     }
 }
 
-TEST(encoding, noise_is_not_compressed)
+TEST(encoding, noise_of_six_bits_is_not_worth_compressing)
 {
     struct random random = random_seeded(1);
     for (size_t i = 0; i < N_MAX; i++) {
-        words[i] = random_u64(&random);
+        words[i] = random_u64(&random) & UINT64_C(0x3f3f3f3f3f3f3f3f);
     }
     (void)string_round_trip(&(struct bytes){(uint8_t *)words, sizeof words}, 1, ENCODING_STRINGS);
 }
