@@ -53,6 +53,8 @@ PLANNED = {
     "shared_conditions": "WITH w AS (SELECT k, sum(id) n FROM big GROUP BY k)"
                          " SELECT a.n, b.n FROM w a, w b WHERE a.k = 1 AND b.k = 2",
     "shifted_sums": "SELECT sum(k + 1), sum(k + 2), sum(k - 3) FROM big",
+    "dependent_keys": "SELECT word, id, count(*) FROM big JOIN small ON small.k % 50 = big.k"
+                      " GROUP BY 1, 2 ORDER BY 3 DESC, 2 DESC LIMIT 9",
     "semi_joins": "SELECT count(DISTINCT a.k) FROM small a JOIN small b"
                   " ON a.name = b.name AND a.brand <> b.brand",
 }

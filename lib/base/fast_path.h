@@ -28,6 +28,7 @@
     X(EARLY_GROUPS, "early_groups")                                                                \
     X(SHARED_CONDITIONS, "shared_conditions")                                                      \
     X(SHIFTED_SUMS, "shifted_sums")                                                                \
+    X(DEPENDENT_KEYS, "dependent_keys")                                                            \
     X(SEMI_JOINS, "semi_joins")                                                                    \
     X(CONSTANT_ARGUMENTS, "constant_arguments")                                                    \
     X(LAST_MERGE, "last_merge")                                                                    \

@@ -2,7 +2,7 @@
 /* Binds GROUP BY, and rewrites the later clauses to read the result of the grouping. */
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_virtual.h"
-#include "tsdb/query/row_key.h"
+#include "sql/planner/dependent_keys.h"
 
 struct key_binder {
     struct sql_binder *binder;
@@ -273,39 +273,6 @@ static struct sql_expr *bind_grouping_call(const struct sql_grouping *g, const s
                        e->position);
 }
 
-static bool groups_by_primary_key(const struct sql_plan *aggregation, const struct sql_plan *scan)
-{
-    const struct table *t = scan->scan.table;
-    for (size_t i = 0; i < t->declared.constraint_count; i++) {
-        const struct constraint *k = &t->declared.constraints[i];
-        if (k->kind != CONSTRAINT_PRIMARY_KEY || k->is_unvalidated) {
-            continue;
-        }
-        struct key_fields fields = key_fields_of(t, k);
-        size_t count = 0;
-        while (count < fields.count &&
-               sql_expr_find(aggregation->values,
-                             scan->defined.items[fields.indexes[count].in_storage]) != SIZE_MAX) {
-            count++;
-        }
-        return count == fields.count;
-    }
-    return false;
-}
-
-/* Whether the column is of a stored table whose primary key is among the keys of the groups. */
-static bool is_dependent(const struct sql_plan *aggregation, const struct sql_plan *from,
-                         const struct sql_expr *column)
-{
-    if (from->kind == SQL_PLAN_SCAN) {
-        return sql_expr_find(from->defined, column) != SIZE_MAX &&
-               groups_by_primary_key(aggregation, from);
-    }
-    return ((from->kind == SQL_PLAN_FILTER || from->kind == SQL_PLAN_JOIN) &&
-            is_dependent(aggregation, from->left, column)) ||
-           (from->kind == SQL_PLAN_JOIN && is_dependent(aggregation, from->right, column));
-}
-
 void sql_regroup(void *grouping, struct sql_expr **at)
 {
     const struct sql_grouping *g = grouping;
@@ -318,7 +285,7 @@ void sql_regroup(void *grouping, struct sql_expr **at)
     } else if (sql_is_call(e, "grouping")) {
         *at = bind_grouping_call(g, e);
     } else if (e->kind == SQL_EXPR_COLUMN && g->plan->sets.count == 0 &&
-               is_dependent(g->plan, g->plan->left, e)) {
+               sql_depends_on_keys(g->plan->values, g->plan->left, e)) {
         *at = define_key(&(struct key_binder){.binder = b, .plan = g->plan}, e);
     } else if (e->kind == SQL_EXPR_COLUMN && sql_expr_find(g->plan->left->columns, e) != SIZE_MAX) {
         sql_fail_at(

@@ -151,31 +151,38 @@ static inline uint64_t word_at(const uint8_t *data, size_t size)
     return word;
 }
 
-/* Returns a word that has the last 8 bytes of a text, or all bytes of a shorter one. */
-static inline uint64_t last_word(struct bytes text)
+/* Two words that hold the last 16 bytes of a text, or all bytes of a shorter one. */
+struct text_words {
+    uint64_t head;
+    uint64_t tail;
+};
+
+/* The reads overlap, so that texts of mixed sizes take the same branch. */
+static inline struct text_words last_words(struct bytes text)
 {
-    if (text.size >= 8) {
-        return word_at(text.data + text.size - 8, 8);
+    const uint8_t *data = text.data;
+    size_t size = text.size < sizeof(struct text_words) ? text.size : sizeof(struct text_words);
+    if (size < 4) {
+        return size == 0
+                   ? (struct text_words){0}
+                   : (struct text_words){(uint64_t)data[0] << 8 | data[size / 2], data[size - 1]};
     }
-    if (text.size >= 4) {
-        return word_at(text.data, 4) << 32 ^ word_at(text.data + text.size - 4, 4);
-    }
-    return text.size == 0 ? 0
-                          : (uint64_t)text.data[0] << 16 | (uint64_t)text.data[text.size / 2] << 8 |
-                                text.data[text.size - 1];
+    data += text.size - size;
+    size_t step = size / 8 * 4;
+    const uint8_t *last = data + size - 4;
+    return (struct text_words){word_at(data, 4) << 32 | word_at(data + step, 4),
+                               word_at(last, 4) << 32 | word_at(last - step, 4)};
 }
 
-static inline uint64_t hash_text(enum sql_type type, union sql_value value)
+static inline uint64_t hash_short_text(struct bytes text)
 {
-    struct bytes text = type == SQL_BPCHAR ? sql_unpadded(*value.text) : *value.text;
-    if (text.size > SHORT_TEXT_SIZE_MAX || type == SQL_JSONB) {
-        return sql_hash(type, value);
-    }
     uint64_t hash = text.size * 0x9e3779b97f4a7c15U;
-    for (size_t at = 0; at + 8 < text.size; at += 8) {
-        hash = mix(hash, word_at(text.data + at, 8));
+    for (size_t at = 0; at + sizeof(struct text_words) < text.size;
+         at += sizeof(struct text_words)) {
+        hash = mix(mix(hash, word_at(text.data + at, 8)), word_at(text.data + at + 8, 8));
     }
-    return mix(hash, last_word(text));
+    struct text_words last = last_words(text);
+    return mix(mix(hash, last.head), last.tail);
 }
 
 /* The bytes of a stored text follow its header, and often reach into the next cache line. */
@@ -195,8 +202,14 @@ static void hash_texts(struct lookup *l, enum sql_type type, struct sql_vector v
     }
     for (size_t i = 0, count = l->count; i < count; i++) {
         const struct bytes *text = sql_is_null(v, l->rows[i]) ? NULL : v.values[l->rows[i]].text;
+        struct bytes bytes = text != NULL ? *text : (struct bytes){.size = SIZE_MAX};
+        bytes = type == SQL_BPCHAR && text != NULL ? sql_unpadded(bytes) : bytes;
+        if (bytes.size <= SHORT_TEXT_SIZE_MAX && type != SQL_JSONB) {
+            l->hashes[i] = mix(l->hashes[i], hash_short_text(bytes));
+            continue;
+        }
         if (text != previous) {
-            word = text != NULL ? hash_text(type, (union sql_value){.text = text}) : 0;
+            word = text != NULL ? sql_hash(type, (union sql_value){.text = text}) : 0;
             previous = text;
         }
         l->hashes[i] = mix(l->hashes[i], word);
@@ -313,9 +326,12 @@ static inline bool are_same_short_texts(struct bytes a, struct bytes b)
     if (a.size != b.size || a.size > SHORT_TEXT_SIZE_MAX) {
         return false;
     }
-    uint64_t difference = last_word(a) ^ last_word(b);
-    for (size_t at = 0; at + 8 < a.size; at += 8) {
-        difference |= word_at(a.data + at, 8) ^ word_at(b.data + at, 8);
+    struct text_words x = last_words(a);
+    struct text_words y = last_words(b);
+    uint64_t difference = (x.head ^ y.head) | (x.tail ^ y.tail);
+    for (size_t at = 0; at + sizeof x < a.size; at += sizeof x) {
+        difference |= (word_at(a.data + at, 8) ^ word_at(b.data + at, 8)) |
+                      (word_at(a.data + at + 8, 8) ^ word_at(b.data + at + 8, 8));
     }
     return difference == 0;
 }

@@ -6,10 +6,12 @@
 #include "base/fast_path.h"
 
 enum {
-    SLOT_BITS = 11,
+    SLOT_BITS = 12,
     SLOT_COUNT = 1 << SLOT_BITS,
     SAMPLE_ROWS = 32, /* if nearly all of the first rows differ, the search ends */
     SAMPLE_FIRSTS_MAX = 29,
+    LONG_SAMPLE_ROWS = 128,
+    LONG_SAMPLE_FIRSTS_MAX = 104,
     EXPRESSION_SIZE_MAX = 64,
 };
 
@@ -44,7 +46,8 @@ static bool refine(struct search *s, struct sql_vector v, size_t count, struct s
             slot = s->slots[at];
         }
         if (slot == 0) {
-            if (found == s->count_max || (found == SAMPLE_FIRSTS_MAX && row < SAMPLE_ROWS)) {
+            if (found == s->count_max || (found == SAMPLE_FIRSTS_MAX && row < SAMPLE_ROWS) ||
+                (found == LONG_SAMPLE_FIRSTS_MAX && row < LONG_SAMPLE_ROWS)) {
                 return false;
             }
             s->pairs[found] = p;
@@ -95,13 +98,13 @@ bool sql_find_repeats(const struct sql_vector *vectors, size_t width, size_t cou
     }
     struct search s;
     s.count_max = count / 2 < SQL_REPEATS_FIRSTS_MAX ? count / 2 : SQL_REPEATS_FIRSTS_MAX;
-    if (width == 1 && vectors->nulls == NULL &&
-        group_by_address(vectors->values, count, s.count_max, out)) {
-        return true;
+    bool has_first =
+        vectors->nulls == NULL && group_by_address(vectors->values, count, s.count_max, out);
+    if (!has_first) {
+        memset(out->places, 0, count * sizeof *out->places);
     }
-    memset(out->places, 0, count * sizeof *out->places);
     bool found = true;
-    for (size_t i = 0; i < width && found; i++) {
+    for (size_t i = has_first ? 1 : 0; i < width && found; i++) {
         found = refine(&s, vectors[i], count, out);
     }
     return found;

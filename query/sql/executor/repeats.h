@@ -10,7 +10,7 @@
 
 enum {
     SQL_REPEATS_ROWS_MIN = 64, /* smaller batches are not searched for repeats */
-    SQL_REPEATS_FIRSTS_MAX = 256,
+    SQL_REPEATS_FIRSTS_MAX = 512,
     SQL_REPEATS_WIDTH_MAX = 4,
 };
 

@@ -3,6 +3,7 @@
  * scan rewrites on the way. prune() removes the columns that no node reads. */
 #include "sql/planner/sql_optimizer.h"
 
+#include "sql/planner/dependent_keys.h"
 #include "sql/planner/early_groups.h"
 #include "sql/planner/joins/join_planning.h"
 #include "sql/planner/joins/semi_joins.h"
@@ -440,6 +441,7 @@ static void prune(struct pruner *r, struct sql_plan *plan)
     }
     if (plan->kind == SQL_PLAN_AGGREGATE) {
         prune_view_calls(r, plan);
+        sql_drop_dependent_keys(r->program, plan);
     }
     sql_plan_visit(plan, mark, r);
     plan->left = skip_unread_subqueries(r, plan->left);

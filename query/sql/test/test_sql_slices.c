@@ -169,7 +169,9 @@ static const struct {
      "counter_agg(time, i) c FROM m GROUP BY host, epoch_ns(time) / 200000000) q GROUP BY 1 ORDER "
      "BY 1",
      SPILLS},
-    {"SELECT DISTINCT s, b FROM m", SPILLS},
+    {"SELECT DISTINCT s, b FROM m", DIVIDES | SPILLS},
+    {"SELECT DISTINCT n / 3 FROM m FULL JOIN generate_series(1, 4000) n ON n = i ORDER BY 1",
+     DIVIDES},
     {"SELECT DISTINCT ON (i) i, host, x FROM m ORDER BY i DESC, x, host", SPILLS},
     {"SELECT host, time, x + 1 FROM m ORDER BY 3 DESC LIMIT 700 OFFSET 3", DIVIDES},
     {"SELECT host, time FROM m WHERE x > i ORDER BY x", DIVIDES},

@@ -14,21 +14,38 @@ static inline uint64_t marks_of(uint64_t word, uint8_t byte)
     return (word - ones) & ~word & ones << 7;
 }
 
-/* These return the offset after the value that starts at 'at', or 0 if it has no end. */
-static inline size_t end_of_string(struct bytes text, size_t at)
+/* The 8 bytes from 'at' on, with zeros after the end of the text. */
+static inline uint64_t word_from(struct bytes text, size_t at)
 {
-    for (at++; at < text.size; at += text.data[at] == '\\' ? 2 : 1) {
-        for (; at + sizeof(uint64_t) < text.size; at += sizeof(uint64_t)) {
-            uint64_t word = bytes_get_u64(text.data + at);
-            uint64_t marks = marks_of(word, '"') | marks_of(word, '\\');
-            if (marks != 0) {
-                at += (size_t)__builtin_ctzll(marks) / 8;
-                break;
-            }
+    if (at + sizeof(uint64_t) <= text.size) {
+        return bytes_get_u64(text.data + at);
+    }
+    if (text.size >= sizeof(uint64_t)) {
+        size_t last = text.size - sizeof(uint64_t);
+        return bytes_get_u64(text.data + last) >> 8 * (at - last);
+    }
+    uint64_t word = 0;
+    for (size_t i = text.size; i-- > at;) {
+        word = word << 8 | text.data[i];
+    }
+    return word;
+}
+
+/* These return the offset after the value that starts at 'at', or 0 if it has no end. */
+__attribute__((always_inline)) static inline size_t end_of_string(struct bytes text, size_t at)
+{
+    for (at++; at < text.size;) {
+        uint64_t word = word_from(text, at);
+        uint64_t marks = marks_of(word, '"') | marks_of(word, '\\');
+        if (marks == 0) {
+            at += sizeof word;
+            continue;
         }
+        at += (size_t)__builtin_ctzll(marks) / 8;
         if (text.data[at] == '"') {
             return at + 1;
         }
+        at += 2; /* the backslash, and what it escapes */
     }
     return 0;
 }
@@ -110,7 +127,7 @@ bool sql_jsonb_is_plain(struct bytes text)
 struct bytes sql_jsonb_field(struct bytes value, struct bytes key)
 {
     for (struct json_members m = {.text = value}; step_to_member(&m) && m.key.size > 0;) {
-        if (bytes_equal(bytes_of(m.key.data + 1, m.key.size - 2), key)) {
+        if (m.key.size == key.size + 2 && bytes_equal(bytes_of(m.key.data + 1, key.size), key)) {
             return m.value;
         }
     }

@@ -2,9 +2,11 @@
 /* Finds the first row of each key, for aggregates with DISTINCT and for the DISTINCT operator.
  *
  * The operator keeps the order of its input. It numbers the rows that spill to disk, and sorts the
- * distinct ones among them by that number. */
+ * distinct ones among them by that number. If it outputs only its keys and all are wanted, it reads its
+ * input on all cores. */
 #include "sql/executor/group/groups.h"
 #include "sql/executor/sort/sql_sorter.h"
+#include "sql/executor/sql_slices.h"
 
 void sql_first_rows_init(struct sql_first_rows *f, struct sql_operator *op, struct sql_list columns,
                          size_t key_count)
@@ -24,6 +26,7 @@ struct sql_selection sql_first_rows_add(struct sql_first_rows *f, const struct s
 {
     struct sql_operator *op = f->overflow.op;
     if (!sql_overflow_is_on(&f->overflow)) {
+        sql_key_table_reserve_ahead(&f->seen, count, 0);
         struct sql_selection s = sql_select_new_rows(op, &f->seen, columns, count);
         if (s.count > 0) {
             sql_overflow_check(&f->overflow, sql_key_table_size(&f->seen));
@@ -72,6 +75,9 @@ struct distinct {
     struct sql_list columns; /* the keys, the number of the row, and the other output columns */
     struct sql_first_rows firsts;
     int64_t numbered;
+    struct sql_slices slices;
+    bool outputs_keys; /* the output comes from the stored keys, and not from the input batch */
+    size_t position;   /* the next stored key to output */
     /* Sorts spilled rows by input position; holds that position and the output columns. */
     struct sql_sorter *sorter;
 };
@@ -112,11 +118,83 @@ static size_t add_batch(struct distinct *d, size_t count)
         }
     }
     struct sql_selection s = sql_first_rows_add(&d->firsts, vectors, count);
-    if (s.count > 0 && s.count < count) {
+    if (s.count > 0 && s.count < count && !d->outputs_keys) {
         sql_emit_selected(op, op->plan->columns, sql_eval_all(op, op->plan->columns, count), s.rows,
                           s.count);
     }
     return s.count;
+}
+
+static size_t add_distinct_keys(struct sql_operator *op, size_t count)
+{
+    struct distinct *d = (struct distinct *)op;
+    if (d->columns.count == 0) {
+        prepare(d);
+        d->outputs_keys = true;
+    }
+    (void)add_batch(d, count);
+    sql_arena_reset(&op->scratch);
+    return sql_overflow_is_on(&d->firsts.overflow) ? SIZE_MAX : sql_key_table_size(&d->firsts.seen);
+}
+
+/* Makes the stored keys from 'first' on the current batch, and returns its size. */
+static size_t emit_distinct_keys(struct sql_operator *op, const struct sql_rows *keys, size_t first)
+{
+    for (uint32_t i = 0; i < op->plan->values.count; i++) {
+        sql_emit_stored(op, op->plan->values.items[i], keys, i, first);
+    }
+    return sql_batch_size(keys->count - first);
+}
+
+static void merge_distinct_keys(struct sql_operator *op, struct sql_operator *copy)
+{
+    const struct sql_rows *keys = &((struct distinct *)copy)->firsts.seen.keys;
+    for (size_t first = 0; first < keys->count && sql_continue(op->run->context);
+         first += SQL_LIMIT_BATCH_ROWS) {
+        (void)add_distinct_keys(op, emit_distinct_keys(op, keys, first));
+    }
+}
+
+static bool can_output_keys(const struct distinct *d)
+{
+    struct sql_list keys = d->op.plan->values;
+    bool can = d->op.wanted == SIZE_MAX && !d->op.run->program->is_volatile &&
+               d->columns.count == keys.count + 1;
+    for (uint32_t i = 0; can && i < keys.count; i++) {
+        can = sql_expr_at(keys, i)->kind == SQL_EXPR_COLUMN;
+    }
+    return can;
+}
+
+/* These two output the next rows that were not spilled. */
+static size_t next_distinct_keys(struct distinct *d)
+{
+    static const struct sql_reducer reducer = {.add = add_distinct_keys,
+                                               .merge = merge_distinct_keys};
+    struct sql_operator *op = &d->op;
+    const struct sql_rows *keys = &d->firsts.seen.keys;
+    for (size_t count = 1; count > 0 && d->position == keys->count;) {
+        d->slices.is_decided |= sql_overflow_is_on(&d->firsts.overflow);
+        count = sql_slices_pull(&d->slices, op, &reducer);
+        if (count > 0) {
+            (void)add_distinct_keys(op, count);
+        }
+    }
+    size_t count = emit_distinct_keys(op, keys, d->position);
+    d->position += count;
+    return count;
+}
+
+static size_t next_distinct_rows(struct distinct *d)
+{
+    for (size_t count = sql_pull_left(&d->op); count > 0; count = sql_pull_left(&d->op)) {
+        size_t kept = add_batch(d, count);
+        if (kept > 0) {
+            return kept;
+        }
+        sql_arena_reset(&d->op.scratch);
+    }
+    return 0;
 }
 
 static void sort_overflow(struct distinct *d)
@@ -153,13 +231,13 @@ static size_t distinct_next(struct sql_operator *op)
     struct distinct *d = (struct distinct *)op;
     if (!op->started) {
         prepare(d);
+        d->outputs_keys = can_output_keys(d);
     }
-    for (size_t count = sql_pull_left(op); count > 0; count = sql_pull_left(op)) {
-        size_t kept = add_batch(d, count);
+    if (d->sorter == NULL) {
+        size_t kept = d->outputs_keys ? next_distinct_keys(d) : next_distinct_rows(d);
         if (kept > 0) {
             return kept;
         }
-        sql_arena_reset(&op->scratch);
     }
     if (sql_overflow_is_on(&d->firsts.overflow) && d->sorter == NULL) {
         sort_overflow(d);
@@ -175,6 +253,7 @@ static size_t distinct_next(struct sql_operator *op)
 static void distinct_close(struct sql_operator *op)
 {
     struct distinct *d = (struct distinct *)op;
+    sql_slices_deinit(&d->slices);
     sql_first_rows_deinit(&d->firsts);
     sql_sorter_close(d->sorter);
 }

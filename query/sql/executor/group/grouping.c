@@ -116,6 +116,7 @@ static void add_groups(struct grouping *g, const struct sql_vector *keys, size_t
                        uint32_t *numbers)
 {
     struct sql_blocks *b = &g->blocks;
+    sql_key_table_reserve_ahead(&g->groups, count, b->size);
     sql_key_table_find(&g->groups, keys, count, true, numbers);
     size_t needed = g->groups.keys.count;
     if (needed > b->capacity) {

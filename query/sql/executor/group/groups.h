@@ -43,6 +43,9 @@ void sql_overflow_check(struct sql_overflow *o, size_t held);
 bool sql_overflow_next(struct sql_overflow *o);
 void sql_overflow_deinit(struct sql_overflow *o);
 size_t sql_key_table_size(const struct sql_key_table *t); /* in bytes */
+/* Grows the keys of a large table fourfold if 'more' do not fit and memory is plentiful, which saves
+ * most copying. The caller holds 'extra_size' bytes for each key that there is space for. */
+void sql_key_table_reserve_ahead(struct sql_key_table *t, size_t more, size_t extra_size);
 /* Removes all keys. A table that was full gives up its memory, or it would still count as full. */
 void sql_key_table_empty(struct sql_key_table *t, bool was_full);
 

@@ -7,6 +7,7 @@
 
 #include "sql/core/sql_guard.h"
 #include "sql/executor/group/groups.h"
+#include "sql/planner/dependent_keys.h"
 #include "sql/planner/push_down.h"
 
 enum {
@@ -115,7 +116,8 @@ static bool has_movable_states(const struct sql_plan *plan)
     bool has = true;
     for (uint32_t i = 0; i < plan->calls.count; i++) {
         const struct sql_plan_call *call = plan->calls.items[i];
-        has &= call->distinct || sql_is_partial_aggregate(call->call);
+        has &= call->distinct || sql_is_partial_aggregate(call->call) ||
+               call->call->function == &sql_dependent_value;
     }
     return has;
 }

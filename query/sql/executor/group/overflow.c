@@ -15,6 +15,22 @@ size_t sql_key_table_size(const struct sql_key_table *t)
            (t->array.size * sizeof *t->array.numbers);
 }
 
+void sql_key_table_reserve_ahead(struct sql_key_table *t, size_t more, size_t extra_size)
+{
+    enum { MANY_KEYS = 8 * 1024, FACTOR = 4, MEMORY_PART = 16 };
+    struct sql_rows *keys = &t->keys;
+    if (keys->count < MANY_KEYS || keys->count + more <= keys->capacity) {
+        return;
+    }
+    const struct sql_context *c = keys->arena.context;
+    /* A parallel copy has no budget for spilling, but is dropped at its share of work_mem. */
+    size_t budget = c->settings->work_memory > 0 ? c->settings->work_memory : SQL_LIMIT_WORK_MEMORY;
+    size_t size = FACTOR * keys->count * (sql_row_size(keys) + extra_size) * MEMORY_PART;
+    if (size < budget && size < sql_memory_left(c)) {
+        sql_rows_reserve(keys, FACTOR * keys->count);
+    }
+}
+
 void sql_key_table_empty(struct sql_key_table *t, bool was_full)
 {
     sql_key_table_clear(t);

@@ -3,6 +3,7 @@
 #include "sql/executor/sort/top_groups.h"
 
 #include "base/fast_path.h"
+#include "sql/planner/dependent_keys.h"
 #include "sql/planner/joins/join_planning.h"
 
 static bool can_skip_all(struct sql_list expressions)
@@ -40,7 +41,7 @@ static bool saves_results(const struct sql_plan *plan, struct sql_list keys)
     bool saves = false;
     for (uint32_t i = 0; can && i < plan->calls.count; i++) {
         const struct sql_plan_call *call = plan->calls.items[i];
-        can = sql_is_partial_aggregate(call->call);
+        can = sql_is_partial_aggregate(call->call) || call->call->function == &sql_dependent_value;
         saves |= sql_expr_find(keys, call->results.items[0]) == SIZE_MAX;
     }
     return can && saves;
