@@ -179,6 +179,7 @@ cluster_python_test(sql.pairs.full sql/statement_pairs.py BUSY SKIP_CODE LABELS 
 cluster_python_test(seeds sql/seeds.py BUSY SKIP_CODE)
 cluster_python_test(sql.bank sql/sql_bank.py BUSY LONG SKIP_CODE)
 cluster_python_test(sql.constraints sql/sql_constraints.py BUSY SKIP_CODE)
+cluster_python_test(sql.unordered sql/sql_unordered.py BUSY)
 cluster_python_test(fast-paths sql/sql_fast_paths.py BUSY CLASSES Together)
 cluster_python_test(fast-paths sql/sql_fast_paths.py BUSY LABELS cluster nightly CLASSES Singly)
 cluster_python_test(sql.locks sql/sql_locks.py BUSY SKIP_CODE)

@@ -7,5 +7,5 @@ target_compile_options(tidemark_tsdb PRIVATE -ffp-contract=off)
 set_source_files_properties(query/aggregate.c codec/block.c codec/block_statistics.c codec/bundle.c
     codec/coded_numbers.c codec/column_loops.c codec/column_loops_avx2.c codec/encoding.c
     codec/packing.c codec/strand.c codec/flat_column.c query/row_scan.c
-    query/run_reader.c PROPERTIES
+    query/run_reader.c codec/substring.c unordered/unordered_rows.c PROPERTIES
     COMPILE_OPTIONS "$<$<CONFIG:Release>:-O3>")

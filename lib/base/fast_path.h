@@ -56,6 +56,8 @@
     X(BLOCK_STATISTICS, "block_statistics")                                                        \
     X(COLUMN_CACHE, "column_cache")                                                                \
     X(GATHERED_ROWS, "gathered_rows")                                                              \
+    X(UNORDERED_SCANS, "unordered_scans")                                                          \
+    X(LATE_COLUMNS, "late_columns")                                                                \
     X(LAST_ROWS, "last_rows")                                                                      \
     X(LITERAL_ROWS, "literal_rows")                                                                \
     X(USUAL_FIELDS, "usual_fields")                                                                \

@@ -217,8 +217,9 @@ static void copy_each_string(struct bytes bytes, size_t count, struct rows *rows
 static void copy_strings(const struct block_strings *s, const struct block_choice *choice,
                          size_t count, struct rows *rows, const struct rows_column *to)
 {
-    bool is_whole =
-        s->is_dictionary ? choice->shares_strings && s->are_short : choice->rows == NULL;
+    bool is_whole = s->is_dictionary
+                        ? (s->are_short ? choice->shares_strings : choice->shares_long_strings)
+                        : choice->rows == NULL;
     (is_whole ? copy_all_strings : copy_each_string)(s->bytes, count, rows, to);
 }
 

@@ -17,6 +17,7 @@ struct block_choice {
     /* Lets rows with the same dictionary string share one handle. The heap size then understates
      * the total size of the strings. */
     bool shares_strings;
+    bool shares_long_strings; /* the same, whatever their size */
 };
 
 /* Loads the column's data and compares its checksum. The other functions need that first. */

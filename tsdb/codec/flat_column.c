@@ -294,8 +294,64 @@ static void init_strings(struct flat_column *c, struct bytes from, const uint64_
     c->heap = bytes_of(heap, size);
 }
 
-void flat_column_init(struct flat_column *c, const struct rows *rows,
-                      const struct rows_column *from)
+/* Lists the different handles, and gives each row a position among them. All empty strings are one. */
+static size_t number_handles(const uint64_t *handles, size_t count, uint64_t *different,
+                             uint16_t *codes)
+{
+    enum { SLOT_BITS = 14, SLOTS = 1 << SLOT_BITS };
+    _Static_assert(SLOTS > 2 * LIMIT_BLOCK_ROWS_MAX, "most slots stay free");
+    uint16_t slots[SLOTS] = {0}; /* 1 + a position; 0: free */
+    size_t found = 0;
+    for (size_t i = 0; i < count; i++) {
+        uint64_t handle = string_handle_size(handles[i]) > 0 ? handles[i] : 0;
+        size_t at = (size_t)(handle * UINT64_C(0x9e3779b97f4a7c15) >> (64 - SLOT_BITS));
+        while (slots[at] != 0 && different[slots[at] - 1] != handle) {
+            at = (at + 1) % SLOTS;
+        }
+        if (slots[at] == 0) {
+            different[found++] = handle;
+            slots[at] = (uint16_t)found;
+        }
+        codes[i] = (uint16_t)(slots[at] - 1);
+    }
+    return found;
+}
+
+static void init_coded_strings(struct flat_column *c, struct bytes from, const uint64_t *handles,
+                               size_t count)
+{
+    CHECK(count <= LIMIT_BLOCK_ROWS_MAX);
+    uint64_t different[LIMIT_BLOCK_ROWS_MAX];
+    uint16_t codes[LIMIT_BLOCK_ROWS_MAX];
+    size_t entry_count = number_handles(handles, count, different, codes);
+    size_t size = 0;
+    for (size_t i = 0; i < entry_count; i++) {
+        size += string_handle_size(different[i]);
+    }
+    c->width = sizeof *codes;
+    uint64_t *entries = allocate(c, count, entry_count * sizeof *entries + size);
+    uint8_t *heap = (uint8_t *)(entries + entry_count);
+    memcpy(c->codes, codes, count * sizeof *codes);
+    struct bytes run = bytes_str(""); /* neighbours in 'from' are copied together */
+    for (size_t i = 0, offset = 0; i < entry_count; i++) {
+        struct bytes text = string_handle_text(from, different[i]);
+        if (text.data != run.data + run.size) {
+            memcpy(heap + offset - run.size, run.data, run.size);
+            run = (struct bytes){text.data, 0};
+        }
+        entries[i] = string_handle_of(offset, text.size);
+        run.size += text.size;
+        offset += text.size;
+    }
+    memcpy(heap + size - run.size, run.data, run.size);
+    c->entries = entries;
+    c->entry_count = entry_count;
+    c->greatest = (int64_t)entry_count - 1;
+    c->heap = bytes_of(heap, size);
+}
+
+static void init_flat(struct flat_column *c, const struct rows *rows,
+                      const struct rows_column *from, bool is_coded)
 {
     CHECK(rows->count > 0);
     *c = (struct flat_column){.width = 1,
@@ -310,9 +366,22 @@ void flat_column_init(struct flat_column *c, const struct rows *rows,
     if (find_entries(&d, buf_bytes(&rows->heap), from->words, rows->count, codes)) {
         init_dictionary(c, &d, codes, rows->count);
     } else {
-        init_strings(c, buf_bytes(&rows->heap), from->words, rows->count);
+        (is_coded ? init_coded_strings : init_strings)(c, buf_bytes(&rows->heap), from->words,
+                                                       rows->count);
     }
     mem_free(codes);
+}
+
+void flat_column_init(struct flat_column *c, const struct rows *rows,
+                      const struct rows_column *from)
+{
+    init_flat(c, rows, from, false);
+}
+
+void flat_column_init_coded(struct flat_column *c, const struct rows *rows,
+                            const struct rows_column *from)
+{
+    init_flat(c, rows, from, true);
 }
 
 void flat_column_deinit(struct flat_column *c)
@@ -338,17 +407,12 @@ struct flat_column flat_column_copy(const struct flat_column *c, void *to)
 
 /* --- reading --- */
 
-static size_t row_at(struct flat_rows rows, size_t i)
-{
-    return rows.first + (rows.listed != NULL ? rows.listed[i] : i);
-}
-
 void flat_column_prefetch(const struct flat_column *c, struct flat_rows wanted)
 {
     const uint8_t *codes = c->codes;
     if (wanted.listed != NULL) {
-        for (size_t i = 0; i < wanted.count && row_at(wanted, i) * c->width < c->size; i++) {
-            __builtin_prefetch(codes + row_at(wanted, i) * c->width);
+        for (size_t i = 0; i < wanted.count && flat_rows_at(wanted, i) * c->width < c->size; i++) {
+            __builtin_prefetch(codes + flat_rows_at(wanted, i) * c->width);
         }
         return;
     }
@@ -365,6 +429,9 @@ int64_t flat_column_word(const struct flat_column *c, size_t row)
 
 struct bytes flat_column_text(const struct flat_column *c, size_t row)
 {
+    if (c->entry_count > 0) {
+        return string_handle_text(c->heap, c->entries[code_at(c->codes, c->width, row)]);
+    }
     const uint32_t *starts = c->codes;
     return bytes_of(c->heap.data + starts[row], starts[row + 1] - starts[row]);
 }
@@ -374,13 +441,23 @@ void flat_column_words(const struct flat_column *c, struct flat_rows wanted, uin
     if (c->width == 0) {
         uint64_t least = (uint64_t)c->least;
         for (size_t i = 0; i < wanted.count; i++) {
-            words[i] = least + row_at(wanted, i);
+            words[i] = least + flat_rows_at(wanted, i);
         }
         return;
     }
     struct loop l = {.kind = LOOP_WIDEN, .rows = wanted, .base = (uint64_t)c->least};
     l.out = words;
     (void)run_loop(c, &l);
+}
+
+bool flat_column_nulls(const struct flat_column *c, struct flat_rows wanted,
+                       uint8_t *restrict nulls)
+{
+    const uint8_t *flags = c->nulls;
+    for (size_t i = 0; flags != NULL && i < wanted.count; i++) {
+        nulls[i] = flags[flat_rows_at(wanted, i)];
+    }
+    return flags != NULL && memchr(nulls, 1, wanted.count) != NULL;
 }
 
 /* Copies the strings from the column's heap to 'heap', and updates the handles. */
@@ -410,12 +487,13 @@ static void copy_strings(const struct flat_column *c, uint64_t *handles, size_t 
 static void read_entries(const struct flat_column *c, struct flat_rows wanted, bool shares_strings,
                          struct buf *heap, uint64_t *restrict handles)
 {
+    CHECK(c->width == 1);
     const uint8_t *codes = c->codes;
     bool is_shared = shares_strings && wanted.count >= c->entry_count;
     uint64_t shift = is_shared ? string_handle_of(heap->size, 0) : 0;
 #pragma GCC unroll 4
     for (size_t i = 0; i < wanted.count; i++) {
-        handles[i] = c->entries[codes[row_at(wanted, i)]] + shift;
+        handles[i] = c->entries[codes[flat_rows_at(wanted, i)]] + shift;
     }
     if (is_shared) {
         buf_put_bytes(heap, c->heap);
@@ -431,7 +509,7 @@ static void read_strings(const struct flat_column *c, struct flat_rows wanted, s
     size_t first = starts[wanted.first];
     size_t shift = wanted.listed == NULL ? heap->size - first : 0;
     for (size_t i = 0; i < wanted.count; i++) {
-        size_t row = row_at(wanted, i);
+        size_t row = flat_rows_at(wanted, i);
         handles[i] = string_handle_of(starts[row] + shift, starts[row + 1] - starts[row]);
     }
     if (wanted.listed == NULL) {
@@ -460,7 +538,7 @@ void flat_column_read(const struct flat_column *c, struct flat_rows wanted, bool
         return;
     }
     for (size_t i = 0; i < wanted.count; i++) {
-        nulls[i] = flags[row_at(wanted, i)];
+        nulls[i] = flags[flat_rows_at(wanted, i)];
         words[i] &= (uint64_t)nulls[i] - 1;
     }
     to->any_null |= memchr(nulls, 1, wanted.count) != NULL;
@@ -482,26 +560,67 @@ void flat_column_keep_range(const struct flat_column *c, struct flat_rows tested
     }
 }
 
+void flat_column_drop_range(const struct flat_column *c, struct flat_rows tested, int64_t low,
+                            int64_t high, uint8_t *keep)
+{
+    CHECK(tested.listed == NULL);
+    low = low > c->least ? low : c->least;
+    high = high < c->greatest ? high : c->greatest;
+    if (low == c->least && high == c->greatest) {
+        memset(keep, 0, tested.count);
+    } else if (low <= high) { /* the other codes are a range that wraps around */
+        (void)run_loop(c, &(struct loop){LOOP_KEEP, tested, (uint64_t)c->least - (uint64_t)high - 1,
+                                         (uint64_t)low - (uint64_t)high - 2, NULL, keep});
+    }
+}
+
+void flat_column_keep_nulls(const struct flat_column *c, struct flat_rows tested, bool wants_null,
+                            uint8_t *restrict keep)
+{
+    CHECK(tested.listed == NULL);
+    const uint8_t *nulls = c->nulls;
+    uint8_t unwanted = wants_null ? 0 : 1;
+    if (nulls == NULL && wants_null) {
+        memset(keep, 0, tested.count);
+    }
+    for (size_t i = 0; nulls != NULL && i < tested.count; i++) {
+        keep[i] &= nulls[tested.first + i] ^ unwanted;
+    }
+}
+
+/* Whether the entries that pass, or those that fail, are the neighbours from *low to *high. */
+static bool are_neighbours(const uint8_t *passes, size_t count, bool passing, int64_t *low,
+                           int64_t *high)
+{
+    const uint8_t *end = passes + count;
+    const uint8_t *first = memchr(passes, passing, count);
+    first = first != NULL ? first : end;
+    const uint8_t *after = memchr(first, !passing, (size_t)(end - first));
+    after = after != NULL ? after : end;
+    *low = first - passes;
+    *high = after - passes - 1;
+    return memchr(after, passing, (size_t)(end - after)) == NULL;
+}
+
 void flat_column_keep_entries(const struct flat_column *c, struct flat_rows tested,
                               const uint8_t *passes, uint8_t *keep)
 {
     CHECK(tested.listed == NULL);
-    int64_t count = 0;
     int64_t low = 0;
-    int64_t high = -1;
-    for (int64_t i = 0; i <= c->greatest; i++) {
-        low = count == 0 && passes[i] != 0 ? i : low;
-        high = passes[i] != 0 ? i : high;
-        count += passes[i];
-    }
-    if (count == high - low + 1) {
+    int64_t high = 0;
+    if (are_neighbours(passes, c->entry_count, true, &low, &high)) {
         flat_column_keep_range(c, tested, low, high, keep);
         return;
     }
-    const uint8_t *codes = (const uint8_t *)c->codes + tested.first;
+    if (are_neighbours(passes, c->entry_count, false, &low, &high)) {
+        flat_column_drop_range(c, tested, low, high, keep);
+        return;
+    }
+    const void *codes = c->codes;
+    size_t width = c->width == 1 ? 1 : 2;
 #pragma GCC unroll 4
     for (size_t i = 0; i < tested.count; i++) {
-        keep[i] &= passes[codes[i]];
+        keep[i] &= passes[code_at(codes, width, tested.first + i)];
     }
 }
 

@@ -57,6 +57,7 @@ void batch_builder_clear(struct batch_builder *b)
     for (size_t i = 0; i < b->batch.column_count; i++) {
         b->batch.columns[i].words = NULL;
         b->batch.columns[i].nulls = NULL;
+        b->batch.columns[i].dictionary = (struct batch_dictionary){0};
     }
 }
 

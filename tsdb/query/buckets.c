@@ -207,6 +207,16 @@ enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time, s
     return find_bucket(b, group, first, e);
 }
 
+enum err_code buckets_find_states(struct buckets *b, size_t group, int64_t start,
+                                  struct aggregate_state **out, struct err *e)
+{
+    enum err_code code = find_bucket(b, group, start, e);
+    if (code == ERR_OK) {
+        *out = b->states + b->items[b->recent].states_at;
+    }
+    return code;
+}
+
 enum err_code buckets_fill(struct buckets *b, size_t first, int64_t from, int64_t until,
                            struct err *e)
 {

@@ -73,6 +73,9 @@ struct bytes buckets_string(const struct buckets *b, const struct aggregate_stat
 /* Creates an empty bucket that contains 'time', unless it exists. */
 MUST_CHECK enum err_code buckets_add_empty(struct buckets *b, size_t group, int64_t time,
                                            struct err *e);
+/* Gets the states of the bucket that begins at 'start', which it creates if need be. They are valid until 'b' changes. */
+MUST_CHECK enum err_code buckets_find_states(struct buckets *b, size_t group, int64_t start,
+                                             struct aggregate_state **out, struct err *e);
 /* Creates the missing buckets of a group between the times 'from' and 'until'. The group's buckets
  * are all those from position 'first' on. If 'from' or 'until' is unbounded, the group's first or
  * last bucket is the limit. */

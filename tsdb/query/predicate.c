@@ -185,7 +185,8 @@ bool predicate_must_hold(const struct predicate *p, const struct block_header *h
     return outside ? greatest < p->low || least > p->high : least >= p->low && greatest <= p->high;
 }
 
-static void judge_numbers(const struct predicate *p, const uint64_t *words, size_t n, uint8_t *keep)
+void predicate_judge_numbers(const struct predicate *p, const uint64_t *words, size_t n,
+                             uint8_t *keep)
 {
     bool outside = p->comparison == COMPARISON_NOT_EQUAL;
     if (value_is_real(p->type)) {
@@ -253,6 +254,6 @@ void predicate_judge(const struct predicate *p, const struct rows *rows, size_t 
     if (value_is_long(p->type)) {
         judge_texts(p, buf_bytes(&rows->heap), c->words + from, to - from, keep);
     } else {
-        judge_numbers(p, c->words + from, to - from, keep);
+        predicate_judge_numbers(p, c->words + from, to - from, keep);
     }
 }

@@ -41,5 +41,8 @@ bool predicate_holds_for_text(const struct predicate *p, struct bytes text);
 /* Tests rows [from, to), and clears keep[i] if row from + i does not match. */
 void predicate_judge(const struct predicate *p, const struct rows *rows, size_t from, size_t to,
                      uint8_t *keep);
+/* The same for a comparison of n numbers, regardless of nulls. */
+void predicate_judge_numbers(const struct predicate *p, const uint64_t *words, size_t n,
+                             uint8_t *keep);
 
 #endif

@@ -93,10 +93,31 @@ struct word_set;
  * omits other rows only where that saves work. */
 struct query_sieve {
     size_t column; /* position among the result columns, not counting the timestamp */
-    /* The wanted numbers (tsdb/codec/flat_column.h); NULL for a string column. */
+    /* The wanted numbers (tsdb/codec/flat_column.h); NULL: one of the next two lists has the values. */
     const struct word_set *words;
+    const int64_t *integers; /* ascending; NULL for a string column */
+    size_t integer_count;
     const struct bytes *texts;
     size_t text_count;
+    bool is_substring; /* a value only has to contain the one text, which is short but not empty */
+};
+
+enum { QUERY_TOP_COUNT_MAX = 128 * 1024 };
+
+/* The caller needs only the first rows in the order of one column, their ties, and the nulls. */
+struct query_top {
+    size_t count;  /* 0: it needs all rows */
+    size_t column; /* position in the batch; not of an unsigned type */
+    bool is_descending;
+};
+
+/* Allows a scan of a hypertable to return its rows or its partial aggregates in any order. The scan
+ * may ignore all of this. */
+struct query_unordered {
+    bool ignores_tags; /* a batch of rows need not list its series */
+    /* Not 0: a batch may have only so many of its first columns, until tsdb_scan_complete(). */
+    size_t early_count;
+    struct query_top top; /* among the rows that tsdb_scan_complete() keeps */
 };
 
 struct query_aggregate {
@@ -176,6 +197,7 @@ struct tsdb_query {
     bool ignores_times;               /* rows in SCAN_BY_SERIES may have 0 for their timestamps */
     const struct query_sieve *sieves; /* the most selective first; they must outlive the scan */
     size_t sieve_count;
+    const struct query_unordered *unordered; /* may be NULL; it must outlive the scan */
     /* The number of threads that will read the partitions of a partial scan with at least
      * 'rows_min' rows. The last bits of floating-point sums depend on both fields. 0: partition by
      * VGroup. */

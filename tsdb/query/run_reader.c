@@ -8,7 +8,7 @@
 #include "base/idle_memory.h"
 #include "base/mem.h"
 #include "tsdb/codec/column_loops.h"
-#include "tsdb/codec/string_handle.h"
+#include "tsdb/query/flat_filter.h"
 #include "tsdb/store/column_cache.h"
 
 enum {
@@ -143,75 +143,6 @@ void run_reader_drop_rows(struct run_reader *r)
 
 /* --- choosing rows --- */
 
-/* Evaluates a predicate directly on the column's codes. Returns false if it needs the decoded
- * values. */
-static bool test_codes(struct run_reader *r, const struct predicate *p, struct flat_rows rows)
-{
-    const struct flat_column *c = r->run.columns[p->column];
-    if (p->comparison == COMPARISON_IS_NULL || p->comparison == COMPARISON_IS_NOT_NULL) {
-        return false;
-    }
-    if (c->entry_count > 0) {
-        uint8_t passes[FLAT_ENTRIES_MAX];
-        for (size_t i = 0; i < c->entry_count; i++) {
-            passes[i] = predicate_holds_for_text(p, string_handle_text(c->heap, c->entries[i]));
-        }
-        flat_column_keep_entries(c, rows, passes, r->keep);
-    } else if (c->has_strings || value_is_real(p->type) || value_order_bit(p->type) != 0 ||
-               p->comparison == COMPARISON_NOT_EQUAL) {
-        return false;
-    } else {
-        flat_column_keep_range(c, rows, p->low, p->high, r->keep);
-    }
-    const uint8_t *nulls = c->nulls;
-    for (size_t i = 0; nulls != NULL && i < rows.count; i++) {
-        r->keep[i] &= nulls[rows.first + i] ^ 1;
-    }
-    return true;
-}
-
-/* Decodes the values and evaluates the predicate. It uses the spare capacity of 'space' as
- * scratch. */
-static void test_values(struct run_reader *r, const struct predicate *p, struct flat_rows rows,
-                        struct rows *space)
-{
-    struct rows_column *to = &space->columns[p->column];
-    size_t heap_size = space->heap.size;
-    bool any_null = to->any_null;
-    flat_column_read(r->run.columns[p->column], rows, true, space, to);
-    predicate_judge(p, space, space->count, space->count + rows.count, r->keep);
-    space->heap.size = heap_size;
-    to->any_null = any_null;
-}
-
-static bool is_among_texts(const struct query_sieve *s, struct bytes text)
-{
-    for (size_t i = 0; i < s->text_count; i++) {
-        if (bytes_equal(text, s->texts[i])) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static void sift_texts(struct run_reader *r, const struct query_sieve *s, struct flat_rows rows)
-{
-    const struct flat_column *c = r->run.columns[s->column];
-    if (c->entry_count > 0) {
-        uint8_t passes[FLAT_ENTRIES_MAX];
-        for (size_t i = 0; i < c->entry_count; i++) {
-            passes[i] = is_among_texts(s, string_handle_text(c->heap, c->entries[i]));
-        }
-        flat_column_keep_entries(c, rows, passes, r->keep);
-        return;
-    }
-    /* Filter without a dictionary too. Whether a cached stripe has one depends on which rows it
-     * spans, and the result must not. */
-    for (size_t i = 0; i < rows.count; i++) {
-        r->keep[i] = r->keep[i] != 0 && is_among_texts(s, flat_column_text(c, rows.first + i));
-    }
-}
-
 static struct flat_rows sift_words(struct run_reader *r, size_t index, struct flat_rows rows)
 {
     const struct query_sieve *s = &r->request->sieves[index];
@@ -224,21 +155,20 @@ static struct flat_rows sift_words(struct run_reader *r, size_t index, struct fl
     return kept < rows.count ? (struct flat_rows){rows.first, r->listed, kept} : rows;
 }
 
-static struct flat_rows choose_rows(struct run_reader *r, struct flat_rows rows, struct rows *space)
+static struct flat_rows choose_rows(struct run_reader *r, struct flat_rows rows)
 {
     const struct scan_request *q = r->request;
     memset(r->keep, 1, rows.count);
     for (size_t i = 0; i < q->predicate_count; i++) {
-        if (!test_codes(r, &q->predicates[i], rows)) {
-            test_values(r, &q->predicates[i], rows, space);
-        }
+        const struct predicate *p = &q->predicates[i];
+        flat_filter_test(p, r->run.columns[p->column], rows, r->keep);
         if (memchr(r->keep, 1, rows.count) == NULL) {
             return (struct flat_rows){0};
         }
     }
     for (size_t i = 0; i < q->sieve_count; i++) {
         if (q->sieves[i].words == NULL) {
-            sift_texts(r, &q->sieves[i], rows);
+            flat_filter_sift(&q->sieves[i], r->run.columns[q->sieves[i].column], rows, r->keep);
         }
     }
     if (memchr(r->keep, 0, rows.count) != NULL) {
@@ -279,7 +209,7 @@ size_t run_reader_read(struct run_reader *r, struct rows *out, size_t count_max)
     }
     rows_reserve(out, count);
     prefetch_tested(r, (struct flat_rows){r->run.first + count, NULL, count});
-    struct flat_rows rows = choose_rows(r, (struct flat_rows){r->run.first, NULL, count}, out);
+    struct flat_rows rows = choose_rows(r, (struct flat_rows){r->run.first, NULL, count});
     r->run.first += count;
     if (rows.count == 0) {
         return count;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Opens a scan, and dispatches its calls to the row scan, the time-ordered scan or the aggregating
- * scan. */
+/* Opens a scan, and dispatches its calls to the row scan, the time-ordered scan, the aggregating
+ * scan or an unordered scan. */
 #include "tsdb/query/scan.h"
 
 #include "base/check.h"
@@ -12,6 +12,8 @@
 #include "tsdb/query/time_scan.h"
 #include "tsdb/rollup/history_read.h"
 #include "tsdb/rollup/rollup_plan.h"
+#include "tsdb/unordered/unordered_rows.h"
+#include "tsdb/unordered/unordered_totals.h"
 
 struct tsdb_scan {
     struct scan_request request;
@@ -24,9 +26,12 @@ struct tsdb_scan {
     bool waits;
     struct series_windows *windows; /* NULL: the scan has all its series at once */
     uint64_t rows_before;           /* of the finished windows */
-    struct row_scan *rows;          /* one of these three is set, unless the scan waits */
+    struct row_scan *rows;          /* one of these five is set, unless the scan waits */
     struct time_scan *times;
     struct group_scan *groups;
+    struct unordered_rows *unordered;
+    struct unordered_totals *totals;
+    struct source_list *sources; /* of the last two; NULL in a fork */
 };
 
 static enum err_code begin(struct tsdb_scan *s, const struct tsdb_view *v, bool adds_ended,
@@ -37,7 +42,12 @@ static enum err_code begin(struct tsdb_scan *s, const struct tsdb_view *v, bool 
         return code;
     }
     s->waits = false;
-    if (s->request.aggregate_count > 0) {
+    s->sources = source_list_open(v, &s->request);
+    if (s->sources != NULL && s->request.aggregate_count > 0) {
+        s->totals = unordered_totals_open(s->sources);
+    } else if (s->sources != NULL) {
+        s->unordered = unordered_rows_open(s->sources);
+    } else if (s->request.aggregate_count > 0) {
         s->groups = group_scan_open(v, &s->request);
     } else if (s->request.order != SCAN_BY_SERIES) {
         s->times = time_scan_open(v, &s->request);
@@ -123,13 +133,26 @@ const struct scan_batch *tsdb_scan_batch(const struct tsdb_scan *s)
     return &s->builder.batch;
 }
 
+static void end_window(struct tsdb_scan *s)
+{
+    group_scan_close(s->groups);
+    row_scan_close(s->rows);
+    unordered_rows_close(s->unordered);
+    unordered_totals_close(s->totals);
+    source_list_close(s->sources);
+    s->groups = NULL;
+    s->rows = NULL;
+    s->unordered = NULL;
+    s->totals = NULL;
+    s->sources = NULL;
+}
+
 void tsdb_scan_close(struct tsdb_scan *s)
 {
     if (s == NULL) {
         return;
     }
-    group_scan_close(s->groups);
-    row_scan_close(s->rows);
+    end_window(s);
     if (s->windows != NULL) {
         series_windows_deinit(s->windows);
         mem_free(s->windows);
@@ -159,6 +182,11 @@ void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out)
     if (!r->empty && history_may_have(s->view, &h, r->from, r->until)) {
         history_print_warning(&h, r->table, "a scan reads only rows. Use an aggregate in SQL", out);
     }
+}
+
+bool tsdb_scan_prefers_any_order(const struct table *t, uint64_t row_count, uint64_t rows_min)
+{
+    return source_list_suits(t, row_count, rows_min);
 }
 
 bool tsdb_scan_is_long(const struct tsdb_scan *s)
@@ -193,22 +221,41 @@ size_t tsdb_scan_size(const struct tsdb_scan *s)
     if (s->rows != NULL) {
         return 0;
     }
+    if (s->unordered != NULL || s->totals != NULL) {
+        return (s->sources != NULL ? source_list_size(s->sources) : 0) +
+               (s->totals != NULL ? unordered_totals_size(s->totals)
+                                  : unordered_rows_size(s->unordered));
+    }
     return s->times != NULL ? time_scan_size(s->times) : group_scan_size(s->groups);
 }
 
 size_t tsdb_scan_partition_count(const struct tsdb_scan *s)
 {
+    if (s->unordered != NULL) {
+        return unordered_rows_partition_count(s->unordered);
+    }
+    if (s->totals != NULL) {
+        return unordered_totals_partition_count(s->totals);
+    }
     return s->groups == NULL ? 0 : group_scan_partition_count(s->groups);
 }
 
 enum err_code tsdb_scan_read_partition(struct tsdb_scan *s, size_t partition, struct err *e)
 {
-    return group_scan_read_partition(s->groups, partition, e);
+    if (s->unordered != NULL) {
+        unordered_rows_read_partition(s->unordered, partition);
+        return ERR_OK;
+    }
+    return s->totals != NULL ? unordered_totals_read_partition(s->totals, partition, e)
+                             : group_scan_read_partition(s->groups, partition, e);
 }
 
 struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s)
 {
     const struct scan_request *r = &s->request;
+    if (s->unordered != NULL && s->windows == NULL) {
+        return unordered_rows_progress(s->unordered);
+    }
     bool divisible =
         s->rows != NULL && s->windows == NULL && r->row_ids == NULL && r->limit == UINT64_MAX;
     return divisible ? row_scan_progress(s->rows) : (struct scan_progress){0};
@@ -216,24 +263,36 @@ struct scan_progress tsdb_scan_progress(const struct tsdb_scan *s)
 
 void tsdb_scan_cut(struct tsdb_scan *s, size_t count, uint64_t rows_min)
 {
-    CHECK(s->rows != NULL);
-    row_scan_cut(s->rows, count, rows_min);
+    if (s->unordered != NULL) {
+        unordered_rows_cut(s->unordered);
+    } else {
+        CHECK(s->rows != NULL);
+        row_scan_cut(s->rows, count, rows_min);
+    }
 }
 
 struct tsdb_scan *tsdb_scan_fork(const struct tsdb_scan *s, size_t first, size_t end)
 {
-    CHECK(s->rows != NULL);
+    CHECK(s->rows != NULL || s->unordered != NULL);
     struct tsdb_scan *fork = mem_zalloc(sizeof *fork);
     fork->request = s->request;
     fork->is_fork = true;
     fork->batch_rows = s->batch_rows;
     batch_builder_init(&fork->builder, &fork->request);
-    fork->rows = row_scan_fork(s->rows, first, end);
+    if (s->unordered != NULL) {
+        fork->unordered = unordered_rows_fork(s->unordered, first, end);
+    } else {
+        fork->rows = row_scan_fork(s->rows, first, end);
+    }
     return fork;
 }
 
 void tsdb_scan_trim(struct tsdb_scan *s, size_t end)
 {
+    if (s->unordered != NULL) {
+        unordered_rows_trim(s->unordered, end);
+        return;
+    }
     CHECK(s->rows != NULL);
     row_scan_trim(s->rows, end);
 }
@@ -243,10 +302,7 @@ static enum err_code read_ended(struct tsdb_scan *s, struct err *e)
     if (s->windows == NULL) {
         return begin(s, s->view, true, e);
     }
-    group_scan_close(s->groups);
-    row_scan_close(s->rows);
-    s->groups = NULL;
-    s->rows = NULL;
+    end_window(s);
     enum err_code code = series_windows_next(s->windows, e);
     s->request.series = s->windows->list.items;
     s->request.series_count = s->windows->list.count;
@@ -275,6 +331,7 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
     size_t row_size = 8 + 9 * (r->aggregate_count > 0 ? r->aggregate_count : r->result_count);
     size_t max = size_max / row_size < s->batch_rows ? size_max / row_size : s->batch_rows;
     max = max > 0 ? max : 1;
+    CHECK(!s->builder.batch.is_incomplete);
     batch_builder_clear(&s->builder);
     s->builder.batch.first = !s->started;
     s->started = true;
@@ -283,7 +340,11 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
     if (code != ERR_OK) {
         return code;
     }
-    if (s->groups != NULL) {
+    if (s->unordered != NULL) {
+        code = unordered_rows_next(s->unordered, &s->builder, e);
+    } else if (s->totals != NULL) {
+        code = unordered_totals_next(s->totals, max, &s->builder, e);
+    } else if (s->groups != NULL) {
         code = group_scan_next(s->groups, max, size_max, &s->builder, e);
     } else {
         code = s->times != NULL ? time_scan_next(s->times, max, size_max, &s->builder, e)
@@ -291,4 +352,11 @@ enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
     }
     s->waits = code == ERR_OK && s->windows != NULL && join_window(s, &s->builder.batch);
     return code;
+}
+
+enum err_code tsdb_scan_complete(struct tsdb_scan *s, const uint16_t *kept, size_t count,
+                                 struct err *e)
+{
+    CHECK(s->builder.batch.is_incomplete);
+    return unordered_rows_complete(s->unordered, kept, count, &s->builder, e);
 }

@@ -47,6 +47,12 @@ const struct scan_batch *tsdb_scan_batch(const struct tsdb_scan *s);
 MUST_CHECK enum err_code tsdb_scan_next_batch(struct tsdb_scan *s, size_t size_max,
                                               const struct scan_batch **out, struct err *e);
 
+/* Must follow a batch with 'is_incomplete' (struct query_unordered), and gives that batch all its
+ * columns. Only 'count' rows stay, or fewer. 'kept' lists them in ascending order, and may be NULL for
+ * all. Errors as for tsdb_scan_next_batch(). */
+MUST_CHECK enum err_code tsdb_scan_complete(struct tsdb_scan *s, const uint16_t *kept, size_t count,
+                                            struct err *e);
+
 void tsdb_scan_close(struct tsdb_scan *s); /* NULL is fine */
 
 /* Statistics on a partial scan's use of a materialized view so far. Buckets are counted per
@@ -63,6 +69,10 @@ struct rollup_use tsdb_scan_rollup_use(const struct tsdb_scan *s);
 /* For a client other than SQL. Appends a warning if the range has times that only the table's
  * history has. */
 void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out);
+
+/* For a planner: whether a table of that size is read faster with struct query_unordered. 'rows_min'
+ * is that of the query. */
+bool tsdb_scan_prefers_any_order(const struct table *t, uint64_t row_count, uint64_t rows_min);
 
 /* --- scheduling --- */
 
@@ -81,7 +91,7 @@ size_t tsdb_scan_size(const struct tsdb_scan *s);
 
 enum { SCAN_PARTITIONS_MAX = 16 };
 
-/* Between two batches of aggregates, several threads may read ahead, each in its
+/* Between two batches of aggregates or of unordered rows, several threads may read ahead, each in its
  * own partition of the series or the times. This is optional and makes the next batch quicker. The
  * count is 0 when there is nothing to read ahead, and otherwise constant. */
 size_t tsdb_scan_partition_count(const struct tsdb_scan *s);
@@ -90,7 +100,7 @@ MUST_CHECK enum err_code tsdb_scan_read_partition(struct tsdb_scan *s, size_t pa
                                                   struct err *e);
 
 /* A scan of rows in series order visits the positions [0, end). A position is at most one series,
- * or after tsdb_scan_cut() a time range of one series. */
+ * or after tsdb_scan_cut() a time range of one series. In an unordered scan it is a piece of a part. */
 struct scan_progress {
     size_t next; /* the first position that the scan has not started */
     size_t end;

@@ -19,11 +19,20 @@
 struct aggregate_state;
 struct series;
 
+/* The strings of one column in an unordered scan. The column's words are positions in 'handles', also
+ * those of nulls, which have the empty string. */
+struct batch_dictionary {
+    const uint64_t *handles;
+    size_t count; /* 0: the column has no dictionary */
+    struct bytes heap;
+};
+
 struct batch_column {
     const char *name; /* for an aggregate, a name such as "avg(x)" */
     enum value_type type;
     const uint64_t *words; /* one for each row */
     const uint8_t *nulls;  /* one byte for each row, 1 for null; NULL: no value is null */
+    struct batch_dictionary dictionary;
 };
 
 /* A series that has rows in the batch. With aggregates it stands for a group. */
@@ -53,6 +62,7 @@ struct scan_batch {
     const struct aggregate_state *states;
 
     /* Progress. */
+    bool is_incomplete;  /* see tsdb_scan_complete() */
     bool first;          /* this is the first batch */
     bool done;           /* this is the last batch */
     uint64_t rows_total; /* returned or counted so far, this batch included */

@@ -282,6 +282,7 @@ static void set_range(struct scan_request *r, const struct tsdb_query *q)
     r->ignores_times = q->ignores_times && q->order == SCAN_BY_SERIES && q->aggregate_count == 0;
     r->sieves = q->sieves;
     r->sieve_count = q->sieve_count;
+    r->unordered = q->unordered;
     r->thread_count = q->thread_count;
     r->rows_min = q->rows_min;
     r->rows_expected =

@@ -60,6 +60,7 @@ struct scan_request {
     bool ignores_times;
     const struct query_sieve *sieves;
     size_t sieve_count;
+    const struct query_unordered *unordered;
     size_t thread_count;
     uint64_t rows_min;
     uint64_t rows_expected; /* at most the limit */

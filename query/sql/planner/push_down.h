@@ -5,6 +5,7 @@
  *   conditions   a time range; any condition on tags; a column compared with a value
  *   aggregates   the scan returns partial aggregates by tags and time, which the plan combines
  *   order        by any expressions of tags, by time, or by both
+ *   no order     a hypertable is read as it is stored, where the plan needs no order
  *   newest rows  where the plan discards all other rows of a series
  *   keys         an index of an ordinary table finds the rows, or gives them in order
  *   joins        the keys of a small input select the series or rows of the other; two tables
@@ -182,6 +183,18 @@ void sql_push_bucket_range(struct sql_program *p, struct sql_plan *scan,
 
 /* Removes the sorts that a scan can do, from the root down. Returns the node that replaces 'plan'. */
 struct sql_plan *sql_push_order(struct sql_program *p, struct sql_plan *plan);
+
+/* --- push_unordered.c --- */
+
+/* Marks the scans of a query or subquery that need no order. Call it after sql_push_order(). */
+void sql_push_any_order(struct sql_program *p, struct sql_plan *plan);
+/* Whether an aggregation is faster on an unordered scan than on one in the order of its keys. */
+bool sql_groups_need_no_order(struct sql_program *p, const struct sql_plan *aggregation);
+/* Whether a scan probably keeps so few rows that sorting them beats reading in time order. */
+bool sql_sorts_few_rows(struct sql_program *p, struct sql_plan *scan);
+/* Lets the scan below a sort drop the rows beyond its limit, which must be repeatable. Returns false
+ * if the scan cannot do that, or should provide the order instead. */
+bool sql_push_sort_bound(struct sql_program *p, const struct sql_plan *sort);
 
 /* --- push_newest.c --- */
 

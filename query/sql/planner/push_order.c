@@ -75,7 +75,8 @@ static uint32_t provide_by_scan(struct sql_program *p, struct sql_plan *plan,
         count = skip_tags(p, plan, r->keys, count);
     }
     if (count < r->count_min || plan->scan.keys.count > 0 || plan->scan.rollup.states != NULL ||
-        plan->scan.history.newest_suffices) {
+        plan->scan.history.newest_suffices ||
+        (by_time && leading == 0 && r->limit == NULL && sql_sorts_few_rows(p, plan))) {
         return 0;
     }
     for (uint32_t i = 0; i < count; i++) {
@@ -99,6 +100,9 @@ static uint32_t provide_by_groups(struct sql_program *p, struct sql_plan *plan, 
     struct sql_list keys = r.keys;
     r.keys = lower_keys(p, plan, keys);
     r.grouped = true;
+    if (r.limit == NULL && r.keys.count >= r.count_min && sql_groups_need_no_order(p, plan)) {
+        return 0;
+    }
     uint32_t count = plan->sets.count == 0 ? provide(p, plan->left, r) : 0;
     for (uint32_t i = 0; i < count && i < keys.count; i++) {
         sql_list_add(p->arena, &plan->clusters, key_value(keys, i));
@@ -178,7 +182,7 @@ static struct sql_expr *rows_needed(struct sql_program *p, const struct sql_plan
 static bool order_input(struct sql_program *p, struct sql_plan *sort)
 {
     bool bounded = sort->limit != NULL && is_repeatable(sort->limit) && is_repeatable(sort->offset);
-    if (bounded && sql_push_key_order(p, sort)) {
+    if (bounded && (sql_push_key_order(p, sort) || sql_push_sort_bound(p, sort))) {
         return true;
     }
     struct sql_expr *needed = bounded ? rows_needed(p, sort) : NULL;
@@ -235,6 +239,7 @@ static void order_subqueries(void *context, struct sql_expr **at)
         e->subquery->ordered = true;
         e->subquery->plan = sql_push_order(context, e->subquery->plan);
         sql_add_key_filters(context, e->subquery->plan);
+        sql_push_any_order(context, e->subquery->plan);
     }
     for (uint32_t i = 0; i < e->args.count && (e->traits & SQL_HAS_SUBQUERY) != 0; i++) {
         struct sql_expr *arg = e->args.items[i];

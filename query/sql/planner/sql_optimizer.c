@@ -473,6 +473,7 @@ void sql_optimize(struct sql_program *p)
     if (!p->arena->context->settings->push_down_off) {
         p->root = sql_push_order(p, p->root);
         sql_add_key_filters(p, p->root);
+        sql_push_any_order(p, p->root);
     }
     if (p->explain && (p->analyze || (p->explain_flags & SQL_EXPLAIN_JSON) != 0 ||
                        p->arena->context->settings->serves_fdw)) {

@@ -137,6 +137,14 @@ struct sql_history_read {
     const char *obstacle; /* why the aggregation above needs rows; may be NULL */
 };
 
+/* Lets a scan return its rows in any order, and omit those that the nodes above would drop. */
+struct sql_unordered {
+    bool is_allowed;
+    struct sql_list conditions;  /* those of the filter above */
+    const struct sql_plan *sort; /* a sort with a limit above that filter; may be NULL */
+    size_t sort_source;          /* the column that is its first key */
+};
+
 /* The work that a table scan pushes down to the storage engine. The 'conditions' and 'order' of the
  * scan's plan node read only tags. They select and sort the series. */
 struct sql_scan {
@@ -157,6 +165,7 @@ struct sql_scan {
     struct sql_list keys;        /* struct sql_key_access: the usable indexes, best first */
     struct sql_list key_filters; /* the runtime join filters of the filter node above the scan */
     struct sql_key_order key_order;
+    struct sql_unordered unordered;
     struct sql_rollup_read rollup;
     struct sql_history_read history;
 };

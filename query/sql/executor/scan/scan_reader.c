@@ -104,6 +104,19 @@ static bool read_batch(struct sql_reader *r)
     return ok;
 }
 
+static void begin_fetched(struct sql_reader *r)
+{
+    const struct scan_batch *b = r->batch;
+    r->first = 0;
+    r->count = 0;
+    sql_arena_reset(&r->arena);
+    r->tags = sql_new(&r->arena, b->tag_count, sizeof *r->tags);
+    size_t held =
+        tsdb_scan_size(r->scan) + (b->row_count * b->column_count * VALUE_SIZE) + b->strings.size;
+    sql_account(r->op->run->context, r->accounted, held);
+    r->accounted = held;
+}
+
 static bool fetch(struct sql_reader *r)
 {
     struct sql_context *c = r->op->run->context;
@@ -111,17 +124,34 @@ static bool fetch(struct sql_reader *r)
         !read_batch(r)) {
         return false;
     }
-    const struct scan_batch *b = r->batch;
     sql_count_buckets(r);
-    r->first = 0;
     r->fetch_size = r->fetch_size < FETCH_SIZE_MAX / 4 ? 4 * r->fetch_size : FETCH_SIZE_MAX;
-    sql_arena_reset(&r->arena);
-    r->tags = sql_new(&r->arena, b->tag_count, sizeof *r->tags);
-    size_t held =
-        tsdb_scan_size(r->scan) + (b->row_count * b->column_count * VALUE_SIZE) + b->strings.size;
-    sql_account(c, r->accounted, held);
-    r->accounted = held;
+    begin_fetched(r);
     return true;
+}
+
+void sql_reader_complete(struct sql_reader *r, const uint16_t *kept, size_t count)
+{
+    struct err e;
+    bool was_paused = sql_guard_pause();
+    if (tsdb_scan_complete(r->scan, kept, count, &e) != ERR_OK) {
+        sql_fail_with(r->op->run->context, &e);
+    }
+    sql_guard_resume(was_paused);
+    begin_fetched(r);
+}
+
+/* An unordered scan copies no strings, so its batches may have any amount of them. But an operator
+ * may copy all that it gets at once. */
+static size_t fit_dictionaries(const struct sql_reader *r, size_t count)
+{
+    const struct scan_batch *b = r->batch;
+    size_t row_size = 1;
+    for (size_t i = 0; i < b->column_count; i++) {
+        const struct batch_dictionary *d = &b->columns[i].dictionary;
+        row_size += d->count > 0 ? d->heap.size / d->count : 0;
+    }
+    return count * row_size <= ROWS_HEAP_SIZE ? count : ROWS_HEAP_SIZE / row_size + 1;
 }
 
 /* Returns the size of the next batch. The batch ends with its first series if that is long, so that
@@ -129,7 +159,7 @@ static bool fetch(struct sql_reader *r)
 static size_t count_batch_rows(const struct sql_reader *r)
 {
     const struct scan_batch *b = r->batch;
-    size_t count = sql_batch_size(b->row_count - r->first);
+    size_t count = fit_dictionaries(r, sql_batch_size(b->row_count - r->first));
     if (b->series_of_row == NULL || !r->is_by_series) {
         return count;
     }
@@ -201,10 +231,24 @@ static struct sql_vector decode_texts(struct sql_reader *r, const struct sql_sto
     return (struct sql_vector){values, memchr(nulls, 1, count) != NULL ? nulls : NULL};
 }
 
-/* Like decode_texts(), but decodes each repeated stored text only once. */
+/* The stored form of JSON is its value, unless it is empty, which is corrupt. */
+static bool is_sound_json(const struct sql_stored_type *type, struct sql_vector stored,
+                          size_t count)
+{
+    bool is_sound = type->type == SQL_JSON || type->type == SQL_JSONB;
+    for (size_t i = 0; i < count && is_sound; i++) {
+        is_sound = stored.values[i].text->size > 0 || sql_is_null(stored, i);
+    }
+    return is_sound;
+}
+
+/* Like decode_texts(), but for any type, and decodes each repeated stored text only once. */
 static struct sql_vector decode_repeats(struct sql_reader *r, const struct sql_stored_type *type,
                                         struct sql_vector stored)
 {
+    if (!type->is_declared || type->type == SQL_VARCHAR || is_sound_json(type, stored, r->count)) {
+        return stored;
+    }
     struct sql_arena *scratch = &r->op->scratch;
     struct sql_repeats repeats;
     if (!sql_find_repeats(&stored, 1, r->count, &repeats)) {
@@ -228,6 +272,10 @@ struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
         v.values = sql_reader_values(r, type, words);
         return v;
     }
+    if (column->dictionary.count > 0) {
+        v.values = sql_scan_coded_texts(&r->op->scratch, &column->dictionary, words, r->count);
+        return decode_repeats(r, type, v);
+    }
     return sql_reader_texts(r, type, words, v.nulls);
 }
 
@@ -236,7 +284,7 @@ struct sql_vector sql_reader_texts(struct sql_reader *r, const struct sql_stored
 {
     struct sql_vector v = {sql_scan_texts(&r->op->scratch, r->batch->strings, handles, r->count),
                            nulls};
-    return type->is_declared && type->type != SQL_VARCHAR ? decode_repeats(r, type, v) : v;
+    return decode_repeats(r, type, v);
 }
 
 static struct sql_stored_type type_of_tag(const struct scan_batch *b, size_t index)
@@ -280,14 +328,20 @@ static struct sql_vector tag_of_rows(struct sql_reader *r, size_t index)
                : sql_gather(&r->op->scratch, r->tags[index], series, r->count);
 }
 
-void sql_reader_emit_column(struct sql_reader *r, const struct sql_expr *column, size_t index)
-{
-    struct sql_stored_type type = sql_stored_type_of(
-        r->batch->table, table_column_index(sql_info(r->op->run->program, column)->source));
-    sql_emit(r->op, column, sql_reader_column(r, index, &type), type.type, r->count);
-}
-
 void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, size_t index)
 {
     sql_emit(r->op, column, tag_of_rows(r, index), type_of_tag(r->batch, index).type, r->count);
+}
+
+void sql_reader_emit_field(struct sql_reader *r, const struct sql_expr *column,
+                           const size_t *places)
+{
+    size_t source = sql_info(r->op->run->program, column)->source;
+    if (source < r->op->plan->scan.table->column_count) {
+        struct sql_stored_type type =
+            sql_stored_type_of(r->batch->table, table_column_index(source));
+        sql_emit(r->op, column, sql_reader_column(r, places[source], &type), type.type, r->count);
+    } else if (source != SIZE_MAX) {
+        sql_reader_emit_tag(r, column, places[source]);
+    }
 }

@@ -77,3 +77,28 @@ const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
     }
     return values;
 }
+
+const union sql_value *sql_scan_coded_texts(struct sql_arena *a, const struct batch_dictionary *d,
+                                            const uint64_t *codes, size_t count)
+{
+    union sql_value *values = sql_take(a, count * sizeof *values);
+    const struct batch_dictionary own = *d;
+    bool shares = count >= SQL_REPEATS_ROWS_MIN && fast_path_take(FAST_PATH_SHARED_TEXTS);
+    struct bytes *texts = sql_take(a, (shares ? own.count : count) * sizeof *texts);
+    if (!shares || own.count > count) {
+        for (size_t row = 0; row < count; row++) {
+            struct bytes *text = &texts[shares ? codes[row] : row];
+            *text = string_handle_text(own.heap, own.handles[codes[row]]);
+            values[row].text = text;
+        }
+        return values;
+    }
+    for (size_t i = 0; i < own.count; i++) {
+        texts[i] = string_handle_text(own.heap, own.handles[i]);
+    }
+#pragma GCC unroll 4
+    for (size_t row = 0; row < count; row++) {
+        values[row].text = &texts[codes[row]];
+    }
+    return values;
+}

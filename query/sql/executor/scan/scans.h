@@ -38,12 +38,16 @@ void sql_reader_take(struct sql_reader *r, struct sql_operator *op, struct tsdb_
 void sql_reader_close(struct sql_reader *r); /* accepts a zeroed struct */
 /* Moves to the next rows, and returns their number; 0 at the end and after an error. */
 size_t sql_reader_next(struct sql_reader *r);
+/* Like tsdb_scan_complete(). sql_reader_next() then begins the batch again. */
+void sql_reader_complete(struct sql_reader *r, const uint16_t *kept, size_t count);
 /* These return or output one column or tag of the current rows. 'index' is its position among the
  * batch's columns or tags. */
 struct sql_vector sql_reader_column(struct sql_reader *r, size_t index,
                                     const struct sql_stored_type *type);
-void sql_reader_emit_column(struct sql_reader *r, const struct sql_expr *column, size_t index);
 void sql_reader_emit_tag(struct sql_reader *r, const struct sql_expr *column, size_t index);
+/* Outputs a column or a tag. 'places' has that position for each field of the table. */
+void sql_reader_emit_field(struct sql_reader *r, const struct sql_expr *column,
+                           const size_t *places);
 /* Converts one stored 64-bit word for each current row to an SQL value. May return 'words'
  * itself. */
 const union sql_value *sql_reader_values(struct sql_reader *r, const struct sql_stored_type *type,
@@ -57,6 +61,25 @@ struct sql_vector sql_reader_texts(struct sql_reader *r, const struct sql_stored
 /* The values of string handles, which borrow from the heap. A null has the empty text. */
 const union sql_value *sql_scan_texts(struct sql_arena *a, struct bytes heap,
                                       const uint64_t *handles, size_t count);
+/* The same for positions in a dictionary. */
+const union sql_value *sql_scan_coded_texts(struct sql_arena *a, const struct batch_dictionary *d,
+                                            const uint64_t *codes, size_t count);
+
+/* --- scan_unordered.c --- */
+
+struct sql_early_test {
+    struct sql_list columns; /* from sql_early_columns() */
+    size_t untested_count;   /* batches that are still to pass without a test */
+};
+
+/* The columns of a scan that the conditions of its struct sql_unordered read. */
+struct sql_list sql_early_columns(struct sql_operator *op);
+/* Allows any order if the plan does. Those columns are among the first 'early_count' of the query. */
+void sql_request_any_order(struct sql_operator *op, const size_t *places, size_t early_count,
+                           struct tsdb_query *query);
+/* Tests the conditions on an incomplete batch that the reader has just begun, and completes it. */
+void sql_test_early_columns(struct sql_reader *r, struct sql_early_test *test,
+                            const size_t *places);
 
 /* --- scan_filters.c --- */
 

@@ -25,6 +25,8 @@ struct table_scan {
     struct sql_unstored_reader unstored;
     struct sql_history_scan history;
     struct sql_reader reader;
+    struct sql_early_test early;
+    size_t early_count; /* the first columns of the query, which include those of 'early' */
 };
 
 static void request_column(struct table_scan *s, struct bytes *names, size_t source)
@@ -47,6 +49,11 @@ static void request_rows(struct table_scan *s)
     s->query.column_count = 1;
     s->query.newest = plan->scan.newest || plan->scan.history.newest_suffices;
     s->query.ignores_times = plan->scan.aggregates.count == 0;
+    s->early.columns = sql_early_columns(&s->op);
+    for (uint32_t i = 0; i < s->early.columns.count; i++) {
+        request_column(s, names, sql_info(s->op.run->program, s->early.columns.items[i])->source);
+    }
+    s->early_count = s->query.column_count;
     for (uint32_t i = 0; i < plan->columns.count; i++) {
         request_column(s, names, sql_info(s->op.run->program, plan->columns.items[i])->source);
     }
@@ -124,6 +131,7 @@ static void prepare(struct table_scan *s)
         request_rows(s);
         sql_scan_sieves(op, s->places, &s->query);
     }
+    sql_request_any_order(op, s->places, s->early_count, &s->query);
     size_t offset = 0;
     size_t needed = sql_rows_needed(op, &offset);
     s->query.rows_expected = needed < SIZE_MAX ? needed : 0;
@@ -188,13 +196,7 @@ static void emit_columns(struct table_scan *s)
     struct sql_operator *op = &s->op;
     const struct sql_scan *scan = &op->plan->scan;
     for (uint32_t i = 0; i < op->plan->columns.count; i++) {
-        const struct sql_expr *column = op->plan->columns.items[i];
-        size_t source = sql_info(op->run->program, column)->source;
-        if (source < scan->table->column_count) {
-            sql_reader_emit_column(&s->reader, column, s->places[source]);
-        } else if (source != SIZE_MAX) {
-            sql_reader_emit_tag(&s->reader, column, s->places[source]);
-        }
+        sql_reader_emit_field(&s->reader, op->plan->columns.items[i], s->places);
     }
     for (uint32_t i = 0; i < scan->aggregates.count; i++) {
         size_t source = ((const struct sql_pushed_aggregate *)scan->aggregates.items[i])->source;
@@ -206,10 +208,20 @@ static void emit_columns(struct table_scan *s)
     }
 }
 
+static size_t read_complete(struct table_scan *s)
+{
+    size_t count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
+    while (count > 0 && s->reader.batch->is_incomplete) {
+        sql_test_early_columns(&s->reader, &s->early, s->places);
+        count = sql_failed(s->op.run->context) ? 0 : sql_reader_next(&s->reader);
+    }
+    return count;
+}
+
 static size_t read_next(struct table_scan *s)
 {
     const struct sql_operator *op = &s->op;
-    size_t count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
+    size_t count = read_complete(s);
     while (count == 0 && (s->more || s->has_cold_rest) && !sql_failed(op->run->context)) {
         if (!s->more) {
             s->query = s->cold_rest;
@@ -223,7 +235,7 @@ static size_t read_next(struct table_scan *s)
         } else {
             open_next(s);
         }
-        count = s->reader.op != NULL ? sql_reader_next(&s->reader) : 0;
+        count = read_complete(s);
     }
     return count;
 }
@@ -288,6 +300,7 @@ static void scan_fork(const struct sql_operator *op, struct sql_operator *copy, 
     const struct table_scan *whole = (const struct table_scan *)op;
     struct table_scan *s = (struct table_scan *)copy;
     s->places = whole->places;
+    s->early = whole->early;
     sql_reader_take(&s->reader, copy, tsdb_scan_fork(whole->reader.scan, first, end));
     copy->started = true;
 }
