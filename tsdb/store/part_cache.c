@@ -9,7 +9,7 @@
 #include "base/mem.h"
 #include "base/memory_pool.h"
 
-enum { SHARDS = 8, SIZE_PER_LIST = 2 * 1024, CACHE_LINE_SIZE = 64 };
+enum { SHARDS = 8, LISTS_MIN = 64, CACHE_LINE_SIZE = 64 };
 
 /* The memory pool leaves a cache this part of its limit. A merge without a cache would decode each
  * shared block once for each series. */
@@ -22,6 +22,7 @@ struct shard {
     struct cached *oldest;
     struct cached **lists;
     size_t list_mask;
+    size_t item_count;
     uint8_t padding[CACHE_LINE_SIZE]; /* avoids false sharing with the next shard */
 };
 
@@ -37,13 +38,9 @@ struct part_cache *part_cache_new(size_t size_max)
 {
     struct part_cache *c = mem_zalloc(sizeof *c);
     c->shard_size_max = size_max / SHARDS;
-    size_t list_count = 1;
-    while (list_count < c->shard_size_max / SIZE_PER_LIST) {
-        list_count *= 2;
-    }
     for (size_t i = 0; i < SHARDS; i++) {
-        c->shards[i].lists = mem_array(list_count, sizeof(struct cached *));
-        c->shards[i].list_mask = list_count - 1;
+        c->shards[i].lists = mem_array(LISTS_MIN, sizeof(struct cached *));
+        c->shards[i].list_mask = LISTS_MIN - 1;
         int failed = pthread_mutex_init(&c->shards[i].mutex, NULL);
         CHECK(failed == 0);
     }
@@ -141,6 +138,7 @@ static void evict(struct shard *s, struct cached *item)
     leave_order(s, item);
     *find_link(s, &item->key) = item->next_in_list;
     s->size -= item->size;
+    s->item_count--;
     cached_unref(item);
 }
 
@@ -173,6 +171,19 @@ static size_t shrink(struct memory_cache *cache, size_t size)
     return left;
 }
 
+/* A table of the final size would cost the first query a page fault for nearly every item. */
+static void grow_lists(struct shard *s)
+{
+    size_t count = 2 * (s->list_mask + 1);
+    mem_free(s->lists);
+    s->lists = mem_array(count, sizeof(struct cached *));
+    s->list_mask = count - 1;
+    for (struct cached *item = s->newest; item != NULL; item = item->older) {
+        item->next_in_list = NULL;
+        *find_link(s, &item->key) = item;
+    }
+}
+
 void part_cache_put(struct part_cache *c, struct cached *item)
 {
     atomic_init(&item->references, 1);
@@ -189,6 +200,9 @@ void part_cache_put(struct part_cache *c, struct cached *item)
         *link = item;
         become_newest(s, item);
         s->size += item->size;
+        if (++s->item_count > s->list_mask / 2) {
+            grow_lists(s);
+        }
     }
     (void)pthread_mutex_unlock(&s->mutex);
 }
