@@ -166,6 +166,7 @@ foreach(name promql_suite promql_compliance)
         LABELS nightly TIMEOUT 3600)
 endforeach()
 
+cluster_python_test(lost_leases collectors/test_lost_leases.py SERIAL SKIP_CODE)
 # Real collectors. scripts/nightly builds them.
 cluster_python_test(collectors collectors/test_failover.py SERIAL SKIP_TEXT LABELS nightly
     CLASSES Transfers Kills)

@@ -5,11 +5,13 @@ test_failover.py PROGRAMS
 
 Four agents write through every output over a delayed link. In each round, every agent has a new
 series and one has a new field. The judge is their file output. The control is PostgreSQL, whose
-connections break whenever the agents' node is killed.
+connections break whenever the agents' node is killed. PostgreSQL accepts a new connection at once,
+so the agents have a second node to connect to, as docs/collectors.md advises.
 """
 
 import contextlib
 import json
+import os
 import re
 import signal
 import subprocess
@@ -56,8 +58,6 @@ class Case(unittest.TestCase):
         self.control_link = self.enterContext(SlowLinks([f":{self.control.port}"]))
         for links in self.links, self.control_link:
             links.shape(round_trip_ms=20)
-        # A busy machine must not cause an election of its own, or end a lease.
-        self.nodes.psql("SET CLUSTER SETTING raft.election_timeout = '3s'")
         self.round, self.start_s = 0, int(time.time()) - 3600
 
     def start_agents(self):
@@ -132,7 +132,9 @@ class Case(unittest.TestCase):
         ours = {name: count(name) for name in (*LINES, *METRICS, "json", *EXPORTERS, *SQL)}
         control = {name: count(name, True) for name in SQL}
         self.errors = [line for agent in self.agents for line in agent.errors()]
-        print(*self.errors, f"lost of {self.round * AGENT_COUNT} rows: {ours}",
+        leases = [line for node in range(3) for line in self.nodes.log_lines(node, 0, "lease-lost")]
+        print(*self.errors, *leases, f"load average: {os.getloadavg()[0]:.1f}",
+              f"lost of {self.round * AGENT_COUNT} rows: {ours}",
               f"PostgreSQL: {control}", sep="\n")
         return ours, control
 

@@ -99,6 +99,14 @@ bool sql_fail_at(struct sql_context *c, uint32_t position, const char *state, co
     return false;
 }
 
+/* Telegraf drops its rows after 40001, and repeats them after 57P03. Other programs are promised
+ * 40001 for lost locks. */
+static bool is_telegraf(const struct sql_settings *s)
+{
+    const char *name = s->setting != NULL ? s->setting(s->session, "application_name") : NULL;
+    return name != NULL && strcmp(name, "telegraf") == 0;
+}
+
 bool sql_fail_with(struct sql_context *c, const struct err *e)
 {
     static const char *const states[ERR_CODE_COUNT] = {
@@ -122,6 +130,9 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
     };
     if (e->code == ERR_CANCELLED && sql_interrupted(c)) {
         return false; /* sql_interrupted() has set the session's more specific error */
+    }
+    if (e->code == ERR_FENCED && is_telegraf(c->settings)) {
+        return sql_fail_as(c, SQLSTATE_CANNOT_CONNECT_NOW, e);
     }
     return sql_fail_as(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, e);
 }

@@ -10,6 +10,7 @@
 #include "sql/executor/scan/scans.h"
 #include "sql/session/sql_session.h"
 #include "sql/sql.h"
+#include "sql/transaction/grown_tables.h"
 #include "sql/transaction/transaction_state.h"
 
 enum { BATCH_SIZE = 2 * LIMIT_MIB, ROWS_BETWEEN_MEASUREMENTS = 1024 };
@@ -103,8 +104,8 @@ bool sql_batches_commit(struct sql_batches *b, uint64_t row_total)
     if (b->view == NULL) {
         return false;
     }
-    b->table = sql_transaction_find_bound(x->transaction, x->context, sql_view_catalog(b->view),
-                                          b->planned->id, b->planned->version);
+    b->table = sql_grown_tables_find(x->transaction, x->context, sql_view_catalog(b->view),
+                                     b->planned->id, b->planned->version);
     return b->table != NULL;
 }
 

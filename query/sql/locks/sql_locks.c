@@ -40,7 +40,9 @@ struct sql_locks {
 
     uint64_t lease;   /* 0: the session uses no lease */
     bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
-    bool forbids_retaking, has_retaken; /* in this transaction */
+    bool forbids_retaking, has_retaken;   /* in this transaction */
+    struct err retake_error;              /* of the last attempt to take the locks again */
+    struct lock_response retake_response; /* valid if that attempt has no error */
     size_t insert_count; /* the locks of the transaction for which is_of_insert() holds */
     uint64_t index;      /* the highest log index that came with any grant */
     /* The log index that sql_locks_catch_up() last saw applied on this node. */
@@ -186,16 +188,6 @@ static void follow_lease(struct sql_locks *l)
     }
 }
 
-static bool fail_lost(const struct sql_locks *l, struct sql_context *c)
-{
-    sql_fail(c, SQLSTATE_SERIALIZATION_FAILURE,
-             "the locks of this session were lost, because the leader changed or did not answer");
-    sql_hint(c, "%s",
-             !has_advisory(l) ? "Run the transaction again."
-                              : "Connect again, and take the advisory locks again.");
-    return false;
-}
-
 static bool may_retake(const struct sql_locks *l)
 {
     return l->lease != 0 && !l->keeps_lease && !l->forbids_retaking && LIST_EMPTY(&l->of_session) &&
@@ -216,12 +208,13 @@ bool sql_locks_retake(struct sql_locks *l)
     const struct sql_backend *b = l->backend;
     struct sql_lock_call call = {
         {l->taken, l->taken_count, LOCK_WAIT, NULL}, l->timeout_ms, 0, {0}};
-    struct err e;
     bool was_paused = sql_guard_pause();
     b->locks->give_up_lease(b->self, l->lease); /* the node may not know of its end yet */
     sql_activity_set_lock_wait(l->activity, lock_space_name(l->taken[0].space));
-    bool is_granted =
-        b->locks->acquire(b->self, &call, &e) == ERR_OK && call.response.outcome == LOCK_GRANTED;
+    enum err_code code = b->locks->acquire(b->self, &call, &l->retake_error);
+    bool is_granted = code == ERR_OK && call.response.outcome == LOCK_GRANTED;
+    l->retake_error.code = code;
+    l->retake_response = call.response;
     sql_activity_set_lock_wait(l->activity, NULL);
     if (is_granted) {
         l->lease = call.lease;
@@ -236,12 +229,6 @@ bool sql_locks_retake(struct sql_locks *l)
 bool sql_locks_has_retaken(const struct sql_locks *l)
 {
     return l->has_retaken;
-}
-
-bool sql_locks_check(struct sql_locks *l, struct sql_context *c)
-{
-    return l->lease == 0 || l->backend->locks->has_lease(l->backend->self, l->lease) ||
-           sql_locks_retake(l) || fail_lost(l, c);
 }
 
 void sql_locks_give_up_lease(struct sql_locks *l)
@@ -333,6 +320,51 @@ static bool judge_response(struct sql_context *c, const struct sql_lock_call *ca
     return true;
 }
 
+static bool fail_lock_timeout(struct sql_context *c, const struct lock *awaited, const char *table)
+{
+    char subject[SUBJECT_SIZE];
+    sql_fail(c, SQLSTATE_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
+    sql_hint(c, "See pg_locks for the holder of the %s.",
+             awaited != NULL ? describe(*awaited, table, subject) : "lock");
+    return false;
+}
+
+bool sql_locks_fail_with(const struct sql_locks *l, struct sql_context *c, const struct err *e)
+{
+    if (e->code != ERR_FENCED || !may_retake(l)) {
+        return sql_fail_with(c, e);
+    }
+    if (l->retake_error.code != ERR_OK) {
+        return l->retake_error.code == ERR_DEADLINE ? fail_lock_timeout(c, l->taken, NULL)
+                                                    : sql_fail_with(c, &l->retake_error);
+    }
+    const struct sql_lock_call call = {.request.locks = l->taken, .response = l->retake_response};
+    return judge_response(c, &call, NULL) &&
+           sql_fail(c, SQLSTATE_CANNOT_CONNECT_NOW,
+                    "this node keeps losing its locks, but another node may work");
+}
+
+static bool fail_lost(const struct sql_locks *l, struct sql_context *c)
+{
+    struct err e;
+    (void)err_set(
+        &e, ERR_FENCED,
+        "the locks of this session were lost, because the leader changed or did not answer");
+    sql_locks_fail_with(l, c, &e);
+    if (!may_retake(l)) {
+        sql_hint(c, "%s",
+                 !has_advisory(l) ? "Run the transaction again."
+                                  : "Connect again, and take the advisory locks again.");
+    }
+    return false;
+}
+
+bool sql_locks_check(struct sql_locks *l, struct sql_context *c)
+{
+    return l->lease == 0 || l->backend->locks->has_lease(l->backend->self, l->lease) ||
+           sql_locks_retake(l) || fail_lost(l, c);
+}
+
 /* --- acquiring --- */
 
 /* On success, the caller records the grants and then calls follow_lease(). */
@@ -358,11 +390,7 @@ static bool ask_leader(struct sql_locks *l, struct sql_context *c, struct lock_r
         sql_activity_set_lock_wait(l->activity, NULL);
     }
     if (code == ERR_DEADLINE) {
-        char subject[SUBJECT_SIZE];
-        sql_fail(c, SQLSTATE_LOCK_NOT_AVAILABLE, "canceling statement due to lock timeout");
-        sql_hint(c, "See pg_locks for the holder of the %s.",
-                 waits ? describe(request.locks[0], table, subject) : "lock");
-        return false;
+        return fail_lock_timeout(c, waits ? request.locks : NULL, table);
     }
     if (code != ERR_OK) {
         return code == ERR_FENCED ? fail_lost(l, c) : sql_fail_with(c, &e);

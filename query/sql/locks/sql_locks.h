@@ -66,7 +66,10 @@ void sql_locks_forbid_retaking(struct sql_locks *l);
 bool sql_locks_retake(struct sql_locks *l);
 /* Whether the transaction was without its locks for a while, so its tables may have changed. */
 bool sql_locks_has_retaken(const struct sql_locks *l);
-/* Fails with 40001 if the node knows that the session's lease is lost, and its locks stay lost. */
+/* As sql_fail_with(), for a refused command. If the locks could have been taken again, reports what
+ * has prevented that instead of their loss. */
+bool sql_locks_fail_with(const struct sql_locks *l, struct sql_context *c, const struct err *e);
+/* Fails if the node knows that the session's lease is lost, and its locks stay lost. */
 bool sql_locks_check(struct sql_locks *l, struct sql_context *c);
 
 /* --- for the transaction --- */

@@ -275,7 +275,7 @@ TEST(sql_read_committed, inserts_whose_locks_were_lost_commit_only_if_they_are_s
         {"ALTER TABLE c ADD CHECK (id <> 11)", "ERROR 40001"},
         {"DROP TABLE c", "ERROR 40001"},
         {"CREATE TABLE n (v text)", "ERROR 40001"},
-        {"SET lock_timeout = 0; BEGIN; LOCK c IN SHARE MODE", "ERROR 40001"},
+        {"SET lock_timeout = 0; BEGIN; LOCK c IN SHARE MODE", "ERROR 57014"}, /* it waits */
     };
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         test_context("%s", cases[i][0]);

@@ -10,6 +10,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/constraints/key_checks.h"
 #include "sql/session/sql_account.h"
+#include "sql/transaction/grown_tables.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/kept/kept_list.h"
 #include "tsdb/transaction/conflicts.h"
@@ -38,7 +39,7 @@ bool sql_transaction_fail_commit(struct sql_transaction *t, struct sql_context *
         return false;
     }
     return e->code == ERR_RANGE ? sql_fail_as(c, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, e)
-                                : sql_fail_with(c, e);
+                                : sql_locks_fail_with(t->locks, c, e);
 }
 
 /* Proposes a command and adds its write losses, such as expired rows, to t->losses. Every command
@@ -237,6 +238,9 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
             !renew_snapshot(t, c, attempt > 0)) {
             return false;
         }
+        if (attempt > 0) {
+            (void)sql_grown_tables_follow(t);
+        }
         code = propose_with_stamp(t, &e);
     }
     return code == ERR_OK || (code == ERR_STATE ? sql_transaction_fail_conflict(t, c, &e)
@@ -315,8 +319,13 @@ static bool propose_rows(struct sql_transaction *t, struct sql_context *c)
     const struct write_loss followed = t->losses.of[WRITE_LOSS_FOLLOWED];
     bool restores = restores_dump(t, c);
     t->now.is_wide = t->now.is_wide || edits_large_share(t);
+    (void)sql_grown_tables_follow(t);
     while (!try_rows(t, c)) {
-        if (!sql_transaction_await_refused(t, c)) {
+        if (sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE) && !has_read(t) &&
+            sql_grown_tables_follow(t)) {
+            c->error = (struct sql_error){0};
+            t->conflicted = false;
+        } else if (!sql_transaction_await_refused(t, c)) {
             return false;
         }
     }

@@ -14,6 +14,7 @@
 #include "sql/dml/earlier_changes.h"
 #include "sql/dml/row_rules.h"
 #include "sql/session/sql_variables.h"
+#include "sql/transaction/grown_tables.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/settings/settings.h"
 
@@ -101,6 +102,7 @@ static void discard(struct sql_transaction *t)
     sql_transaction_keep_savepoints(t, 0);
     sql_transaction_keep_deferred(t, 0);
     sql_transaction_forget_defined(t);
+    sql_grown_tables_forget(t);
     sql_temporary_end(t);
     buf_deinit(&t->definitions.steps);
     buf_deinit(&t->keys.deferrals);
@@ -137,6 +139,7 @@ void sql_transaction_close(struct sql_transaction *t)
     mem_free(t->counters.items);
     mem_free(t->closures.items);
     mem_free(t->closures.unlocked);
+    mem_free((void *)t->written.items);
     mem_free(t->savepoints.items);
     sql_context_deinit(&t->memory);
     mem_free(t);
@@ -291,6 +294,7 @@ bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,
               sql_transaction_account(t, c, &t->steps_accounted, t->steps.size + body->size);
     if (ok && table != NULL) {
         add_basis(t, table);
+        sql_grown_tables_note(t, table);
         sql_transaction_note_table(t, table);
     }
     if (ok) {

@@ -13,6 +13,7 @@
 #include "sql/session/sql_trial.h"
 #include "sql/session/sql_variables.h"
 #include "sql/sql.h"
+#include "sql/transaction/grown_tables.h"
 #include "tsdb/catalog/references.h"
 
 enum {
@@ -342,7 +343,7 @@ static bool check_definitions(struct sql_transaction *t, struct sql_context *c,
     s->wanted.tables.count = 0;
     for (uint32_t i = 0; i < tables.count; i++) {
         const struct sql_table_version *relied = tables.items[i];
-        if (sql_transaction_find_bound(t, c, catalog, relied->id, relied->version) == NULL) {
+        if (sql_grown_tables_find(t, c, catalog, relied->id, relied->version) == NULL) {
             return false;
         }
     }

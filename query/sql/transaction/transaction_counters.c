@@ -117,7 +117,8 @@ void sql_transaction_put_counters(const struct sql_transaction *t, struct buf *s
 
 static bool fail_control(struct sql_transaction *t, struct sql_context *c, const struct err *e)
 {
-    return e->code == ERR_STATE ? sql_transaction_ask_rerun(t, c, e->text) : sql_fail_with(c, e);
+    return e->code == ERR_STATE ? sql_transaction_ask_rerun(t, c, e->text)
+                                : sql_locks_fail_with(t->locks, c, e);
 }
 
 /* --- row ids --- */
@@ -199,7 +200,7 @@ static bool try_control(struct sql_transaction *t, struct sql_context *c,
     } else if (code == ERR_RANGE) {
         (void)fail_at_end(c, shared);
     } else if (code != ERR_OK && code != ERR_STATE && code != ERR_FULL) {
-        sql_fail_with(c, e);
+        sql_locks_fail_with(t->locks, c, e);
     }
     return code == ERR_OK;
 }

@@ -118,6 +118,15 @@ struct sql_closures {
     size_t unlocked_capacity;
 };
 
+/* --- grown_tables.c --- */
+
+/* The definitions that writes were checked against. A rollback to a savepoint removes none. */
+struct sql_written_tables {
+    struct table **items; /* one reference each */
+    size_t count;
+    size_t capacity;
+};
+
 /* --- temporary/; unlike the others, this state outlives a transaction --- */
 
 struct sql_temporary {

@@ -169,6 +169,7 @@ struct sql_transaction {
     struct sql_deferred_commands deferred;
     struct sql_own_counters counters;
     struct sql_closures closures;
+    struct sql_written_tables written;
     struct sql_key_checks keys;
     struct sql_temporary temporary;
 
