@@ -108,6 +108,24 @@ class PagedKeys(unittest.TestCase):
         nodes.wait("both indexes", lambda: web.metrics(nodes.https[node])[
             "tidemark_index_memory_bytes"] >= 2 * 1000 * ENTRY_SIZE)
 
+    def test_a_first_lookup_scans_and_has_its_index_built_in_the_background(self):
+        node = self.enterContext(SqlCluster(PROGRAMS))
+        node.psql("CREATE TABLE t AS SELECT generate_series(1, 110000) k; CREATE INDEX ON t (k);"
+                  "CHECKPOINT")
+        self.assertEqual(node.psql("SELECT k FROM t WHERE k = 7"), "7")
+        node.wait("the index", lambda: web.metrics(node.https[0])[
+            "tidemark_index_memory_bytes"] >= 110000 * ENTRY_SIZE)
+
+    def test_a_scan_for_a_key_finds_duplicates_and_parents(self):
+        node = self.enterContext(SqlCluster(PROGRAMS))
+        node.psql("CREATE TABLE t (a int UNIQUE, b text UNIQUE, c numeric(9, 2) UNIQUE);"
+                  "INSERT INTO t SELECT n, n, n FROM generate_series(1, 101000) n;"
+                  "CREATE TABLE child (c numeric(9, 2) REFERENCES t (c)); CHECKPOINT")
+        self.assertRaisesRegex(Failure, "23505", node.psql, "INSERT INTO t (a) VALUES (7)")
+        node.psql("INSERT INTO child VALUES (9)")
+        self.assertEqual(node.psql("INSERT INTO t (b) VALUES ('8') ON CONFLICT (b) "
+                                   "DO UPDATE SET b = 'x' RETURNING a"), "8")
+
 
 if __name__ == "__main__":
     unittest.main()

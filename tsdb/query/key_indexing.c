@@ -4,13 +4,21 @@
 #include "tsdb/query/key_indexing.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
+#include "base/pages.h"
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/store/key_sort.h"
 #include "tsdb/store/row_journal.h"
 #include "tsdb/view.h"
 
-enum { BATCH_ROWS = 32 * 1024 }; /* rows between two checks for cancellation; a few milliseconds */
+enum {
+    BATCH_ROWS = 32 * 1024, /* rows between two checks for cancellation; a few milliseconds */
+    CODE_HASH_BITS = 36,    /* in the code of an integer with further fields */
+    INDEXED_ROW_COST = 16,  /* indexing a row costs up to as much as scanning this many */
+    /* A key that is missed twice is in regular use, which is worth a wait for so many rows. */
+    AWAITED_ROWS_MAX = 8 * 1000 * 1000,
+};
 
 /* --- mapping keys to 64-bit codes --- */
 
@@ -39,10 +47,20 @@ bool key_is_ordered(const struct table *t, const struct key_fields *fields)
 
 int64_t key_code(const struct table *t, const struct key_fields *fields, struct bytes key)
 {
-    if (key.size != sizeof(uint64_t) || !key_is_ordered(t, fields)) {
+    enum value_type type = first_type(t, fields);
+    if (fields->count == 1 && value_is_long(type)) {
+        struct cursor in = cursor_of(key);
+        return (int64_t)hash64(key_next_long(&in));
+    }
+    if (key.size < sizeof(uint64_t) || value_is_long(type) || value_is_real(type)) {
         return (int64_t)hash64(key);
     }
-    return (int64_t)(bytes_get_u64(key.data) ^ value_order_bit(first_type(t, fields)));
+    uint64_t first = bytes_get_u64(key.data);
+    if (fields->count == 1) {
+        return (int64_t)(first ^ value_order_bit(type));
+    }
+    /* Rows often come in the order of their first field. Lookups of them then skip most runs. */
+    return (int64_t)(first << CODE_HASH_BITS | hash64(key) >> (64 - CODE_HASH_BITS));
 }
 
 /* --- building one index --- */
@@ -60,10 +78,11 @@ struct builder {
     struct key_sort sort;
     bool has_sort_failed;
     struct key_index *index;   /* the entries that 'sort' does not have */
-    struct key_entry *entries; /* with 'count' and 'null_count', the current batch */
+    struct key_entry *entries; /* with 'count' and 'null_count', the next run */
     size_t count;
     size_t null_count;
     size_t capacity;
+    size_t unchecked_count; /* rows since the last check for cancellation */
     struct buf key;
 };
 
@@ -94,32 +113,71 @@ static enum err_code page_out(struct builder *b, bool is_last, struct err *e)
     return code;
 }
 
-static void end_batch(struct builder *b)
+static void end_key_run(struct builder *b)
 {
     key_index_add(b->index, b->entries, b->count, b->null_count);
     b->count = 0;
     b->null_count = 0;
 }
 
+/* Makes room for the entries of 'count' more rows. Long runs save most merges. */
+static enum err_code reserve_key_entries(struct builder *b, size_t count, struct err *e)
+{
+    enum err_code code = ERR_OK;
+    if (b->unchecked_count >= BATCH_ROWS) {
+        b->unchecked_count = 0;
+        if (b->plan.is_paged &&
+            key_index_resident_count(b->index) + b->count >= b->plan.piece_entries) {
+            end_key_run(b);
+            code = page_out(b, false, e);
+        }
+        code = code == ERR_OK ? note_progress(b, e) : code;
+    }
+    if (code == ERR_OK && b->count + count > b->capacity) {
+        end_key_run(b);
+        b->entries = mem_grow(b->entries, &b->capacity, count, sizeof *b->entries);
+    }
+    b->unchecked_count += count;
+    return code;
+}
+
 /* Adds an index entry for the row whose key is in b->key, and clears b->key. */
-static enum err_code add_row(struct builder *b, int64_t row_id, bool has_null, struct err *e)
+static void add_row(struct builder *b, int64_t row_id, bool has_null)
 {
     const struct key_subject *s = b->subject;
     if (has_null) {
         b->null_count++;
     } else {
-        b->entries = mem_grow(b->entries, &b->capacity, b->count + 1, sizeof *b->entries);
         b->entries[b->count++] =
             (struct key_entry){key_code(s->table, s->fields, buf_bytes(&b->key)), row_id};
     }
     buf_reset(&b->key);
-    if (b->count + b->null_count < BATCH_ROWS) {
-        return ERR_OK;
+}
+
+/* Adds the entries of rows that have only the columns of the key. */
+static void add_key_rows(struct builder *b, const struct rows *rows)
+{
+    const struct key_subject *s = b->subject;
+    const struct rows_column *c = &rows->columns[0];
+    if (rows->column_count > 1 || value_is_real(c->type)) {
+        for (struct found_row row = {.rows = rows}; row.at < rows->count; row.at++) {
+            add_row(b, rows->times[row.at], key_of_found(s->table, &row, s->fields, &b->key) > 0);
+        }
+        return;
     }
-    end_batch(b);
-    bool is_full = b->plan.is_paged && key_index_resident_count(b->index) >= b->plan.piece_entries;
-    enum err_code code = is_full ? page_out(b, false, e) : ERR_OK;
-    return code == ERR_OK ? note_progress(b, e) : code;
+    bool is_long = value_is_long(c->type);
+    uint64_t order_bit = value_order_bit(c->type);
+    struct key_entry *entries = b->entries + b->count;
+    size_t count = 0;
+    for (size_t i = 0; i < rows->count; i++) {
+        if (c->nulls[i] == 0) {
+            uint64_t code =
+                is_long ? hash64(rows_string(rows, c->words[i])) : c->words[i] ^ order_bit;
+            entries[count++] = (struct key_entry){(int64_t)code, rows->times[i]};
+        }
+    }
+    b->count += count;
+    b->null_count += rows->count - count;
 }
 
 /* Appends the key of a row version, or returns false if a key field is null. The row may have been
@@ -149,7 +207,10 @@ static enum err_code add_journal(struct builder *b, const struct source *from, s
     enum err_code code = ERR_OK;
     for (size_t i = first; i < from->request.coverage && code == ERR_OK; i++) {
         const struct row_version *v = row_journal_at(from->journal, i);
-        code = add_row(b, row_version_id(v), !put_version(v, from->request.columns, &b->key), e);
+        code = reserve_key_entries(b, 1, e);
+        if (code == ERR_OK) {
+            add_row(b, row_version_id(v), !put_version(v, from->request.columns, &b->key));
+        }
     }
     return code;
 }
@@ -157,14 +218,12 @@ static enum err_code add_journal(struct builder *b, const struct source *from, s
 static enum err_code add_series(struct builder *b, struct part_source *source, struct rows *rows,
                                 struct err *e)
 {
-    const struct key_subject *s = b->subject;
     enum err_code code = ERR_OK;
     do {
         code = part_source_next(source, rows, e);
-        for (struct found_row row = {.rows = rows}; row.at < rows->count && code == ERR_OK;
-             row.at++) {
-            bool has_null = key_of_found(s->table, &row, s->fields, &b->key) > 0;
-            code = add_row(b, rows->times[row.at], has_null, e);
+        code = code == ERR_OK ? reserve_key_entries(b, rows->count, e) : code;
+        if (code == ERR_OK) {
+            add_key_rows(b, rows);
         }
     } while (code == ERR_OK && rows->count > 0);
     return code;
@@ -193,6 +252,13 @@ static enum err_code add_part(struct builder *b, struct part *p, struct err *e)
     return code;
 }
 
+static size_t run_capacity(const struct key_plan *plan, uint64_t row_count)
+{
+    uint64_t count = row_count < KEY_RUN_ENTRIES_MAX ? row_count + 1 : KEY_RUN_ENTRIES_MAX;
+    uint64_t piece = plan->piece_entries + BATCH_ROWS;
+    return (size_t)(plan->is_paged && piece < count ? piece : count);
+}
+
 static enum err_code build(const struct key_subject *s, const struct source *from,
                            struct key_use *use, bool *has_sort_failed, struct err *e)
 {
@@ -203,10 +269,15 @@ static enum err_code build(const struct key_subject *s, const struct source *fro
                                .entry_count = from->request.row_count,
                                .check = note_progress,
                                .self = &b};
-    enum err_code code = from->journal != NULL
-                             ? add_journal(&b, from, extends ? (size_t)use->coverage : 0, e)
-                             : add_part(&b, from->part, e);
-    end_batch(&b);
+    size_t first = extends ? (size_t)use->coverage : 0;
+    b.capacity = run_capacity(&b.plan, from->request.row_count - first);
+    b.entries = mem_alloc(b.capacity * sizeof *b.entries);
+    pages_prefer_large_for_block(b.entries, b.capacity * sizeof *b.entries);
+    enum err_code code =
+        from->journal != NULL ? add_journal(&b, from, first, e) : add_part(&b, from->part, e);
+    if (code == ERR_OK) {
+        end_key_run(&b);
+    }
     if (code == ERR_OK && b.plan.is_paged) {
         code = page_out(&b, true, e);
     }
@@ -304,13 +375,47 @@ static enum err_code add_index(struct key_indexes *x, const struct key_subject *
     return ERR_OK;
 }
 
-enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *s, struct err *e)
+static struct key_columns columns_of_key(const struct key_subject *s)
 {
-    CHECK(key_is_indexable(s->table, s->fields));
     struct key_columns columns = {.table_id = s->table->id, .count = s->fields->count};
     for (size_t i = 0; i < columns.count; i++) {
         columns.ids[i] = s->table->columns[s->fields->indexes[i].in_storage].id;
     }
+    return columns;
+}
+
+bool key_indexes_defer(const struct key_subject *s)
+{
+    if (!key_is_indexable(s->table, s->fields)) {
+        return false;
+    }
+    struct key_cache *cache = s->view->key_cache;
+    const struct key_columns columns = columns_of_key(s);
+    struct source *sources =
+        mem_array(s->view->version->parts->counts[VGROUP_ORDINARY] + 1, sizeof *sources);
+    size_t count = list_parts(s, &columns, sources);
+    uint64_t row_count = 0;
+    uint64_t missing_count = 0;
+    for (size_t i = 0; i < count; i++) {
+        const struct key_request *r = &sources[i].request;
+        row_count += r->row_count;
+        missing_count += key_cache_has(cache, r) ? 0 : r->row_count;
+    }
+    mem_free(sources);
+    if (missing_count <= KEY_PROMPT_ROWS_MAX) {
+        return false;
+    }
+    /* The scans together cost no more than the build that they avoid. */
+    uint64_t scans_max = missing_count * INDEXED_ROW_COST / row_count;
+    return scans_max > 0 && fast_path_take(FAST_PATH_DEFERRED_INDEXES) &&
+           key_cache_add_demand(cache, &columns) <=
+               (missing_count > AWAITED_ROWS_MAX ? scans_max : 1);
+}
+
+enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *s, struct err *e)
+{
+    CHECK(key_is_indexable(s->table, s->fields));
+    const struct key_columns columns = columns_of_key(s);
     size_t capacity = VIEW_MEMORY_MAX + s->view->version->parts->counts[VGROUP_ORDINARY];
     struct source *sources = mem_array(capacity, sizeof *sources);
     size_t count = list_journals(s, &columns, sources);

@@ -6,7 +6,7 @@
  * candidate. The index of a memtable is extended by the rows that came since its last use.
  *
  * The code of a single integer, time or bool has the order of its values. The code of any other key
- * is a hash. No code outlives the process. One thread. */
+ * is all or mostly a hash. No code outlives the process. One thread. */
 #ifndef TIDEMARK_TSDB_QUERY_KEY_INDEXING_H
 #define TIDEMARK_TSDB_QUERY_KEY_INDEXING_H
 
@@ -26,6 +26,14 @@ bool key_is_indexable(const struct table *t, const struct key_fields *fields);
 bool key_is_ordered(const struct table *t, const struct key_fields *fields);
 /* Returns the 64-bit index code of a key, which must have no nulls. */
 int64_t key_code(const struct table *t, const struct key_fields *fields, struct bytes key);
+
+/* An index of up to so many rows takes a few milliseconds, and is never deferred. */
+enum { KEY_PROMPT_ROWS_MAX = 100 * 1000 };
+
+/* Returns true if the caller should scan the table once, instead of waiting for indexes that are
+ * missing. It then leaves a demand for them (key_paging.h). If nobody meets that demand, a later
+ * call returns false. */
+bool key_indexes_defer(const struct key_subject *s);
 
 struct key_indexes {
     struct key_cache *cache;

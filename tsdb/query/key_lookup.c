@@ -74,8 +74,12 @@ void key_lookup_set_condition(struct key_lookup *l, const struct key_condition *
     l->condition = condition;
 }
 
+/* Decides between indexes and a scan for the next key. */
 static enum err_code begin(struct key_lookup *l, struct err *e)
 {
+    if (!l->has_begun && key_indexes_defer(&l->subject)) {
+        return ERR_OK;
+    }
     enum err_code code = l->has_begun ? ERR_OK : key_walk_open(&l->subject, &l->walk, e);
     l->has_begun = code == ERR_OK;
     return code;
@@ -145,14 +149,10 @@ static enum err_code count_whole_rows(struct key_lookup *l, struct bytes key, si
     return ERR_OK;
 }
 
-enum err_code key_lookup_count(struct key_lookup *l, struct bytes key, size_t limit, size_t *count,
+static enum err_code count_key(struct key_lookup *l, struct bytes key, size_t limit, size_t *count,
                                struct err *e)
 {
-    *count = 0;
-    enum err_code code = begin(l, e);
-    if (code != ERR_OK || limit == 0) {
-        return code;
-    }
+    enum err_code code = ERR_OK;
     if (l->walk == NULL) {
         struct key_matches matches;
         code = search(l, key, limit, &matches, e);
@@ -174,6 +174,14 @@ enum err_code key_lookup_count(struct key_lookup *l, struct bytes key, size_t li
         *count += bytes_equal(found, key) ? 1 : 0;
     }
     return code;
+}
+
+enum err_code key_lookup_count(struct key_lookup *l, struct bytes key, size_t limit, size_t *count,
+                               struct err *e)
+{
+    *count = 0;
+    enum err_code code = begin(l, e);
+    return code == ERR_OK && limit > 0 ? count_key(l, key, limit, count, e) : code;
 }
 
 /* Puts the tags of the key into l->key. Returns its time, or INT64_MIN if it has none. */
@@ -242,11 +250,11 @@ enum err_code key_lookup_repeats(struct key_lookup *l, struct bytes key, bool *r
             code = key_walk_next(l->walk, &candidate, e);
             is_possible = candidate != NULL;
         }
-    } else if (code == ERR_OK && ++l->search_count > SEARCHES_BEFORE_FRONTIERS) {
+    } else if (code == ERR_OK && l->has_begun && ++l->search_count > SEARCHES_BEFORE_FRONTIERS) {
         is_possible = !is_beyond_frontier(l, key);
     }
     if (code == ERR_OK && is_possible) {
-        code = key_lookup_count(l, key, 2, &count, e);
+        code = count_key(l, key, 2, &count, e);
     }
     *repeats = count == 2;
     return code;

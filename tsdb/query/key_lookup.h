@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the rows of a view that have given values in some fields. row_key.h describes the keys.
  *
- * In an ordinary table it uses indexes (key_walk.h), and the first lookup builds them. Without
- * space for them, and in other tables, it scans (key_search.h). It takes locks and may wait for
+ * In an ordinary table it uses indexes (key_walk.h), which it may build. While they are deferred or
+ * have no space, and in other tables, it scans (key_search.h). It takes locks and may wait for
  * another thread, so it must not be left by longjmp().
  *
  * One thread. An overlay must not change while a lookup of its view is open. */

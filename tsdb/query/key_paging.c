@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Builds the indexes of unique keys ahead of their use: those that must be paged, or those that fit
- * into memory. */
+ * into memory. Also builds the indexes that readers have deferred. */
 #include "tsdb/query/key_paging.h"
 
 #include "tsdb/query/key_indexing.h"
@@ -62,6 +62,15 @@ static bool fits_cache(struct key_cache *c, uint64_t row_count)
            key_cache_size(c) + key_cache_index_size(row_count) <= key_cache_limit(c) / 4 * 3;
 }
 
+static enum err_code build_indexes(const struct key_subject *s, struct err *e)
+{
+    struct key_indexes indexes = {0};
+    enum err_code code =
+        key_is_indexable(s->table, s->fields) ? key_indexes_init(&indexes, s, e) : ERR_OK;
+    key_indexes_deinit(&indexes);
+    return code;
+}
+
 static enum err_code prepare_key(const struct tsdb_view *v, const struct table *t,
                                  const struct constraint *key, struct scan_stop stop, struct err *e)
 {
@@ -71,13 +80,7 @@ static enum err_code prepare_key(const struct tsdb_view *v, const struct table *
         return ERR_OK;
     }
     const struct key_fields fields = key_fields_of(t, key);
-    struct key_indexes indexes = {0};
-    enum err_code code =
-        key_is_indexable(t, &fields)
-            ? key_indexes_init(&indexes, &(struct key_subject){v, t, &fields, stop}, e)
-            : ERR_OK;
-    key_indexes_deinit(&indexes);
-    return code;
+    return build_indexes(&(struct key_subject){v, t, &fields, stop}, e);
 }
 
 static enum err_code prepare_keys(const struct tsdb_view *v,
@@ -105,4 +108,30 @@ enum err_code key_paging_prepare(const struct tsdb_view *v, struct scan_stop sto
 enum err_code key_paging_warm(const struct tsdb_view *v, struct scan_stop stop, struct err *e)
 {
     return prepare_keys(v, fits_cache, stop, e);
+}
+
+bool key_paging_has_demand(const struct tsdb *db)
+{
+    struct key_columns columns;
+    return key_cache_oldest_demand(db->key_cache, &columns);
+}
+
+enum err_code key_paging_meet_demand(const struct tsdb_view *v, struct scan_stop stop,
+                                     struct err *e)
+{
+    struct key_columns columns;
+    if (!key_cache_oldest_demand(v->key_cache, &columns)) {
+        return ERR_OK;
+    }
+    const struct table *t = catalog_table_of_id(v->version->catalog, columns.table_id);
+    struct key_fields fields = {.count = columns.count};
+    bool exists = t != NULL;
+    for (size_t i = 0; i < columns.count && exists; i++) {
+        fields.indexes[i].in_storage = table_place_of_id(t, columns.ids[i]);
+        exists = fields.indexes[i].in_storage != SIZE_MAX;
+    }
+    enum err_code code =
+        exists ? build_indexes(&(struct key_subject){v, t, &fields, stop}, e) : ERR_OK;
+    key_cache_end_demand(v->key_cache, &columns);
+    return code;
 }

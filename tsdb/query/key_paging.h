@@ -22,5 +22,10 @@ bool key_paging_may_warm(struct tsdb *db);
 /* Builds the indexes of the other unique keys, as far as they fit into the free part of the cache. */
 MUST_CHECK enum err_code key_paging_warm(const struct tsdb_view *v, struct scan_stop stop,
                                          struct err *e);
+/* Whether a reader has deferred an index (key_indexing.h). */
+bool key_paging_has_demand(const struct tsdb *db);
+/* Builds the indexes of the key that was deferred first. Ends that demand, even after an error. */
+MUST_CHECK enum err_code key_paging_meet_demand(const struct tsdb_view *v, struct scan_stop stop,
+                                                struct err *e);
 
 #endif

@@ -32,6 +32,11 @@ struct key_slot {
     struct key_slot *older;
 };
 
+struct key_demand {
+    struct key_columns columns;
+    size_t reader_count;
+};
+
 /* The mutex also guards the holders and the slots. */
 struct key_cache {
     pthread_mutex_t mutex;
@@ -42,6 +47,9 @@ struct key_cache {
     struct key_slot *newest;
     struct key_slot *oldest;
     struct key_space space;
+    struct key_demand *demands; /* oldest first */
+    size_t demand_count;
+    size_t demand_capacity;
 };
 
 static void lock(struct key_cache *c)
@@ -73,6 +81,7 @@ void key_cache_close(struct key_cache *c)
         CHECK(c->space.file_count == 0);
         (void)pthread_cond_destroy(&c->progress);
         (void)pthread_mutex_destroy(&c->mutex);
+        mem_free(c->demands);
         mem_free(c);
     }
 }
@@ -170,24 +179,32 @@ void key_holder_deinit(struct key_holder *h)
     unlock(c);
 }
 
-static bool has_columns(const struct key_slot *s, const struct key_columns *k)
+static bool are_same_columns(const struct key_columns *a, const struct key_columns *b)
 {
-    return s->columns.table_id == k->table_id && s->columns.count == k->count &&
-           memcmp(s->columns.ids, k->ids, k->count * sizeof *k->ids) == 0;
+    return a->table_id == b->table_id && a->count == b->count &&
+           memcmp(a->ids, b->ids, a->count * sizeof *a->ids) == 0;
+}
+
+static struct key_slot *find_key_slot(const struct key_request *r)
+{
+    struct key_slot *s = r->holder->slots;
+    while (s != NULL && !are_same_columns(&s->columns, r->columns)) {
+        s = s->next;
+    }
+    return s;
 }
 
 /* Finds or creates the slot for a request, and adds one user to it. */
 static struct key_slot *take_slot(struct key_cache *c, const struct key_request *r)
 {
     struct key_holder *h = r->holder;
-    for (struct key_slot *s = h->slots; s != NULL; s = s->next) {
-        if (has_columns(s, r->columns)) {
-            add_user(c, s);
-            return s;
-        }
+    struct key_slot *s = find_key_slot(r);
+    if (s != NULL) {
+        add_user(c, s);
+        return s;
     }
     CHECK(h->cache == NULL || h->cache == c);
-    struct key_slot *s = mem_alloc(sizeof *s);
+    s = mem_alloc(sizeof *s);
     *s = (struct key_slot){.holder = h, .next = h->slots, .columns = *r->columns, .user_count = 1};
     h->slots = s;
     h->cache = c;
@@ -313,11 +330,20 @@ static bool plan_build(struct key_cache *c, struct key_slot *s, const struct key
 
 /* --- use --- */
 
+static bool has_bad_file(const struct key_slot *s)
+{
+    return file_of(s) != NULL && key_file_is_bad(file_of(s));
+}
+
+static bool serves_request(const struct key_slot *s, const struct key_request *r)
+{
+    return s->index != NULL && s->coverage >= r->coverage && !has_bad_file(s);
+}
+
 static enum key_outcome decide(struct key_cache *c, struct key_slot *s, const struct key_request *r,
                                struct key_plan *plan)
 {
-    bool is_bad = file_of(s) != NULL && key_file_is_bad(file_of(s));
-    if (s->index != NULL && s->coverage >= r->coverage && !is_bad) {
+    if (serves_request(s, r)) {
         return KEY_READY;
     }
     if (s->is_building) {
@@ -325,7 +351,7 @@ static enum key_outcome decide(struct key_cache *c, struct key_slot *s, const st
         CHECK(failed == 0);
         return KEY_AGAIN;
     }
-    if (is_bad) {
+    if (has_bad_file(s)) {
         key_index_unref(s->index);
         s->index = NULL;
         resize(c, s, 0);
@@ -383,4 +409,59 @@ void key_cache_release(struct key_cache *c, struct key_use *use)
     give_slot(c, use->slot);
     unlock(c);
     *use = (struct key_use){0};
+}
+
+bool key_cache_has(struct key_cache *c, const struct key_request *r)
+{
+    lock(c);
+    const struct key_slot *s = find_key_slot(r);
+    bool has = s != NULL && serves_request(s, r);
+    unlock(c);
+    return has;
+}
+
+/* --- demands --- */
+
+static size_t find_demand(const struct key_cache *c, const struct key_columns *columns)
+{
+    size_t i = 0;
+    while (i < c->demand_count && !are_same_columns(&c->demands[i].columns, columns)) {
+        i++;
+    }
+    return i;
+}
+
+size_t key_cache_add_demand(struct key_cache *c, const struct key_columns *columns)
+{
+    lock(c);
+    size_t i = find_demand(c, columns);
+    if (i == c->demand_count && i < KEY_DEMANDS_MAX) {
+        c->demands = mem_grow(c->demands, &c->demand_capacity, i + 1, sizeof *c->demands);
+        c->demands[c->demand_count++] = (struct key_demand){*columns, 0};
+    }
+    size_t count = i < c->demand_count ? ++c->demands[i].reader_count : SIZE_MAX;
+    unlock(c);
+    return count;
+}
+
+bool key_cache_oldest_demand(struct key_cache *c, struct key_columns *out)
+{
+    lock(c);
+    bool has = c->demand_count > 0;
+    if (has) {
+        *out = c->demands[0].columns;
+    }
+    unlock(c);
+    return has;
+}
+
+void key_cache_end_demand(struct key_cache *c, const struct key_columns *columns)
+{
+    lock(c);
+    size_t i = find_demand(c, columns);
+    if (i < c->demand_count) {
+        c->demand_count--;
+        memmove(c->demands + i, c->demands + i + 1, (c->demand_count - i) * sizeof *c->demands);
+    }
+    unlock(c);
 }

@@ -90,5 +90,17 @@ void key_cache_note_progress(struct key_cache *c);
 void key_cache_finish(struct key_cache *c, struct key_use *use, struct key_index *built,
                       uint64_t coverage);
 void key_cache_release(struct key_cache *c, struct key_use *use);
+/* Whether key_cache_use() would give KEY_READY now. Never waits for a build. */
+bool key_cache_has(struct key_cache *c, const struct key_request *r);
+
+/* --- demands: the keys whose indexes readers have missed --- */
+
+enum { KEY_DEMANDS_MAX = 64 };
+
+/* Counts a reader that misses an index, and returns how many have done so since the demand was last
+ * ended. Returns SIZE_MAX if too many keys are in demand. */
+size_t key_cache_add_demand(struct key_cache *c, const struct key_columns *columns);
+bool key_cache_oldest_demand(struct key_cache *c, struct key_columns *out); /* false: none */
+void key_cache_end_demand(struct key_cache *c, const struct key_columns *columns);
 
 #endif

@@ -36,8 +36,9 @@ struct key_file {
     struct file *file;
     size_t capacity;
     size_t count; /* entries, including the unwritten ones */
-    struct key_entry last;
+    int64_t last_code;
     struct page *pages;
+    int64_t last_row_id; /* apart from the code, because a joint store of both stalls */
     size_t page_count;
     uint64_t *filter; /* may be NULL */
     uint64_t size;    /* bytes written */
@@ -178,12 +179,13 @@ static enum err_code write_pages(struct key_file *f, struct err *e)
 enum err_code key_file_append(struct key_file *f, struct key_entry entry, struct err *e)
 {
     CHECK(f->count < f->capacity);
-    CHECK(f->count == 0 || key_entry_is_before(f->last, entry));
+    CHECK(f->count == 0 ||
+          key_entry_is_before((struct key_entry){f->last_code, f->last_row_id}, entry));
     f->count++;
-    f->last = entry;
-    uint8_t *encoded = buf_extend(&f->unwritten, ENTRY_SIZE);
-    bytes_put_u64(encoded, (uint64_t)entry.code);
-    bytes_put_u64(encoded + sizeof(uint64_t), (uint64_t)entry.row_id);
+    f->last_code = entry.code;
+    f->last_row_id = entry.row_id;
+    buf_put_u64(&f->unwritten, (uint64_t)entry.code);
+    buf_put_u64(&f->unwritten, (uint64_t)entry.row_id);
     return f->unwritten.size == WRITE_SIZE ? write_pages(f, e) : ERR_OK;
 }
 
@@ -249,7 +251,7 @@ static size_t find_above(const struct key_file *f, int64_t code)
 
 struct key_pages key_file_find(const struct key_file *f, int64_t low, int64_t high)
 {
-    if (low > high || low > f->last.code || (low == high && !may_have(f, low))) {
+    if (low > high || low > f->last_code || (low == high && !may_have(f, low))) {
         return (struct key_pages){0};
     }
     /* The last page that begins below 'low' may end with it. */

@@ -7,7 +7,10 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/pages.h"
 #include "tsdb/store/key_file.h"
+
+enum { CODE_BUCKETS = 1024, SHORT_BUCKET_ENTRIES = 32 };
 
 struct key_run {
     atomic_uint references;
@@ -34,6 +37,7 @@ static size_t run_size(size_t count)
 static struct key_run *new_run(size_t count)
 {
     struct key_run *run = mem_alloc(run_size(count));
+    pages_prefer_large_for_block(run, run_size(count));
     atomic_init(&run->references, 1);
     run->count = count;
     return run;
@@ -88,12 +92,11 @@ static bool is_sorted(const struct key_entry *entries, size_t count)
     return i >= count;
 }
 
-/* A merge sort between the two arrays. It takes half the time of qsort(). */
-static struct key_run *sort_into_run(struct key_entry *entries, size_t count)
+/* Sorts the entries, and overwrites as many of 'spare'. It takes half the time of qsort(). */
+static void merge_sort(struct key_entry *entries, struct key_entry *spare, size_t count)
 {
-    struct key_run *run = new_run(count);
     struct key_entry *from = entries;
-    struct key_entry *to = run->entries;
+    struct key_entry *to = spare;
     for (size_t width = is_sorted(entries, count) ? count : 1; width < count; width *= 2) {
         for (size_t at = 0; at < count; at += 2 * width) {
             size_t middle = at + width < count ? at + width : count;
@@ -104,9 +107,79 @@ static struct key_run *sort_into_run(struct key_entry *entries, size_t count)
         to = from;
         from = sorted;
     }
-    if (from != run->entries) {
-        memcpy(run->entries, from, count * sizeof *from);
+    if (from != entries) {
+        memcpy(entries, from, count * sizeof *from);
     }
+}
+
+/* Copies the entries into buckets, which divide the range of their codes evenly. Entries of one
+ * bucket keep their order. Returns the size of the largest bucket. */
+static size_t distribute(const struct key_entry *from, struct key_entry *to, size_t count,
+                         size_t ends[CODE_BUCKETS])
+{
+    int64_t low = INT64_MAX;
+    int64_t high = INT64_MIN;
+    for (size_t i = 0; i < count; i++) {
+        low = from[i].code < low ? from[i].code : low;
+        high = from[i].code > high ? from[i].code : high;
+    }
+    unsigned shift = 0;
+    while (((uint64_t)high - (uint64_t)low) >> shift >= CODE_BUCKETS) {
+        shift++;
+    }
+    memset(ends, 0, CODE_BUCKETS * sizeof *ends);
+    for (size_t i = 0; i < count; i++) {
+        ends[((uint64_t)from[i].code - (uint64_t)low) >> shift]++;
+    }
+    size_t largest = 0;
+    for (size_t i = 0, first = 0; i < CODE_BUCKETS; i++) {
+        size_t size = ends[i];
+        largest = size > largest ? size : largest;
+        ends[i] = first;
+        first += size;
+    }
+    for (size_t i = 0; i < count; i++) {
+        to[ends[((uint64_t)from[i].code - (uint64_t)low) >> shift]++] = from[i];
+    }
+    return largest;
+}
+
+/* Like merge_sort(), but takes linear time if the codes are spread evenly. */
+static void sort_bucket(struct key_entry *entries, struct key_entry *spare, size_t count)
+{
+    size_t ends[CODE_BUCKETS];
+    if (count <= SHORT_BUCKET_ENTRIES) {
+        merge_sort(entries, spare, count);
+    } else if (distribute(entries, spare, count, ends) > SHORT_BUCKET_ENTRIES) {
+        memcpy(entries, spare, count * sizeof *spare);
+        for (size_t i = 0, first = 0; i < CODE_BUCKETS; first = ends[i++]) {
+            merge_sort(entries + first, spare, ends[i] - first);
+        }
+    } else {
+        for (size_t i = 0; i < count; i++) {
+            size_t at = i;
+            for (; at > 0 && key_entry_is_before(spare[i], entries[at - 1]); at--) {
+                entries[at] = entries[at - 1];
+            }
+            entries[at] = spare[i];
+        }
+    }
+}
+
+static struct key_run *sort_into_run(struct key_entry *entries, size_t count)
+{
+    struct key_run *run = new_run(count);
+    if (count < CODE_BUCKETS || is_sorted(entries, count)) {
+        memcpy(run->entries, entries, count * sizeof *entries);
+        merge_sort(run->entries, entries, count);
+    } else {
+        size_t ends[CODE_BUCKETS];
+        (void)distribute(entries, run->entries, count, ends);
+        for (size_t i = 0, first = 0; i < CODE_BUCKETS; first = ends[i++]) {
+            sort_bucket(run->entries + first, entries, ends[i] - first);
+        }
+    }
+    VERIFY(is_sorted(run->entries, count));
     return drop_repeated(run);
 }
 

@@ -63,3 +63,27 @@ TEST(key_index, versions_with_the_same_key_share_an_entry)
     EXPECT(s.end == s.first + 1);
     key_index_unref(x);
 }
+
+TEST(key_index, a_long_run_is_sorted_however_its_codes_are_spread)
+{
+    enum { COUNT = 50000 };
+    static struct key_entry entries[COUNT];
+    static int64_t codes[COUNT];
+    static const uint64_t masks[] = {UINT64_MAX, 0, 7, 0xffff, UINT64_C(0x8000100000000fff)};
+    struct random r = random_seeded(1);
+    for (size_t m = 0; m < sizeof masks / sizeof *masks; m++) {
+        for (int64_t id = 0; id < COUNT; id++) {
+            codes[id] = (int64_t)(random_u64(&r) & masks[m]);
+            entries[COUNT - 1 - id] = (struct key_entry){codes[id], id};
+        }
+        struct key_index *x = key_index_new(NULL);
+        key_index_add(x, entries, COUNT, 0);
+        struct key_span s = key_index_run(x, 0);
+        EXPECT_INT(s.end - s.first, COUNT);
+        for (const struct key_entry *at = s.first; at < s.end; at++) {
+            REQUIRE(at == s.first || key_entry_is_before(at[-1], *at));
+            REQUIRE(at->code == codes[at->row_id]);
+        }
+        key_index_unref(x);
+    }
+}

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/query/key_paging.h"
 
+#include "tsdb/query/key_indexing.h"
 #include "tsdb/query/key_lookup.h"
 #include "tsdb/test/keyed_fixture.h"
 
@@ -112,5 +113,56 @@ TEST(key_paging, an_unreadable_page_never_hides_or_repeats_a_row)
     EXPECT_UINT(count_of(&f, "name", 7), SIZE_MAX);
     EXPECT_UINT(count_of(&f, "name", 7), ROWS / 100);
     EXPECT_UINT(paged_count(&f), 0);
+    fixture_close(&f);
+}
+
+static void meet_demand(struct fixture *f)
+{
+    EXPECT(key_paging_has_demand(f->db));
+    struct tsdb_view *v = tsdb_view_pin(f->db);
+    EXPECT_OK(key_paging_meet_demand(v, (struct scan_stop){0}, &f->err));
+    tsdb_view_unpin(v);
+    EXPECT(!key_paging_has_demand(f->db));
+}
+
+TEST(key_paging, the_first_lookup_scans_and_leaves_a_large_index_to_the_background)
+{
+    enum { MANY = KEY_PROMPT_ROWS_MAX + 100 };
+    struct fixture f = fixture_open_keyed();
+    const struct keyed_row deleted = numbered_row(5);
+    insert_numbered(&f, "k", 0, MANY / 2);
+    insert_numbered(&f, "k", MANY / 2, MANY);
+    EXPECT_OK(checkpoint(&f, NULL));
+    commit_keyed(&f, "k", &deleted, NULL, 1);
+    EXPECT_UINT(count_of(&f, "name", 5), MANY / 100 - 1);
+    EXPECT_UINT(tsdb_key_cache_size(f.db), 0);
+    meet_demand(&f);
+    EXPECT_UINT(tsdb_key_cache_size(f.db), key_cache_index_size(MANY));
+    EXPECT_UINT(count_of(&f, "name", 5), MANY / 100 - 1);
+    EXPECT(!key_paging_has_demand(f.db));
+
+    /* Without the background, a later lookup builds the index. */
+    for (size_t index_count = 1; index_count <= 2; index_count++) {
+        EXPECT_UINT(count_of(&f, "id", 6), 1);
+        EXPECT_UINT(tsdb_key_cache_size(f.db), index_count * key_cache_index_size(MANY));
+    }
+    meet_demand(&f);
+    fixture_close(&f);
+}
+
+TEST(key_paging, demands_are_limited_and_may_name_what_is_gone)
+{
+    struct fixture f = fixture_open_keyed();
+    for (uint32_t i = 0; i <= KEY_DEMANDS_MAX; i++) {
+        const struct key_columns gone = {ID_OF_K + i, 1, {99}};
+        EXPECT_UINT(key_cache_add_demand(f.db->key_cache, &gone),
+                    i < KEY_DEMANDS_MAX ? 1 : SIZE_MAX);
+    }
+    struct tsdb_view *v = tsdb_view_pin(f.db);
+    for (size_t i = 1; i < KEY_DEMANDS_MAX; i++) {
+        EXPECT_OK(key_paging_meet_demand(v, (struct scan_stop){0}, &f.err));
+    }
+    tsdb_view_unpin(v);
+    meet_demand(&f);
     fixture_close(&f);
 }

@@ -7,9 +7,11 @@
 
 enum { POLL_MS = 250 };
 
+typedef enum err_code index_build(const struct tsdb_view *v, struct scan_stop stop, struct err *e);
+
 struct keys_job {
     struct view_job job;
-    bool warms; /* it builds the indexes that fit the cache, instead of the paged ones */
+    index_build *build;
     enum err_code code;
 };
 
@@ -65,8 +67,7 @@ static void work_prepare(struct view_job *job)
     struct keys_job *j = (struct keys_job *)job;
     struct err e;
     const struct scan_stop stop = {is_stopped, &job->member->keys};
-    j->code =
-        j->warms ? key_paging_warm(job->view, stop, &e) : key_paging_prepare(job->view, stop, &e);
+    j->code = j->build(job->view, stop, &e);
 }
 
 static void end_prepare(struct view_job *job, bool go)
@@ -76,18 +77,18 @@ static void end_prepare(struct view_job *job, bool go)
     if (go && (j->code == ERR_CORRUPT || j->code == ERR_IO)) {
         member_damage_seen(m);
     }
-    if (j->warms && m->keys.stops) {
+    if (j->build == key_paging_warm && m->keys.stops) {
         m->keys.is_warm = false;
     }
     m->keys.job_is_out = false;
     mem_free(j);
 }
 
-static void prepare(struct member *m, bool warms)
+static void prepare(struct member *m, index_build *build)
 {
     static const struct view_job_kind kind = {NULL, work_prepare, end_prepare};
     struct keys_job *j = mem_zalloc(sizeof *j);
-    j->warms = warms;
+    j->build = build;
     m->keys.job_is_out = true;
     m->keys.stops = false;
     member_submit_with_view(m, &j->job, &kind);
@@ -104,7 +105,7 @@ static void warm(struct member *m)
 {
     m->keys.is_warm = true;
     if (key_paging_may_warm(m->db)) {
-        prepare(m, true);
+        prepare(m, key_paging_warm);
     }
 }
 
@@ -131,11 +132,13 @@ void member_keys_tick(struct member *m)
     uint64_t index = member_control(m)->checkpoint_index;
     if (space->size > 0 && member_disk_space_is_tight(m)) {
         drop_files(m);
+    } else if (key_paging_has_demand(m->db) && may_prepare(m)) {
+        prepare(m, key_paging_meet_demand);
     } else if (index != s->prepared_index && may_prepare(m) &&
                (member_may_propose(m) || s->has_paged)) {
         s->prepared_index = index;
         if (key_paging_is_needed(m->db)) {
-            prepare(m, false);
+            prepare(m, key_paging_prepare);
         }
     }
 }

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Looks after the paged indexes of ordinary tables (tsdb/query/key_paging.h).
  *
- * After a start, every node builds the unique indexes that fit its cache.
+ * After a start, every node builds the unique indexes that fit its cache. It also builds any index
+ * that a reader has deferred.
  *
  * After a start and after each checkpoint, the pool builds the large indexes that writes will need.
  * A follower does so only once its own clients have used a paged index. When the disk is nearly

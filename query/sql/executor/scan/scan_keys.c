@@ -2,7 +2,8 @@
 /* Reads an ordinary table through its indexes.
  *
  * An index only names candidates. The scan reads these rows by their ids and applies all its
- * filters. If the candidates are many, or the index has no space, the scan reads the whole table.
+ * filters. If the candidates are many, or the index is deferred or has no space, the scan reads the
+ * whole table.
  *
  * A scan in index key order proceeds in steps. Each step has all rows of a range of keys, in any
  * order, so the sort above can stop after any step. If that takes too long, the last step is a
@@ -60,7 +61,7 @@ static bool open_walk(struct sql_key_reader *k, const struct constraint *key, si
     }
     const struct key_subject subject = {view, t, &k->fields, sql_scan_stop(run->context)};
     bool was_paused = sql_guard_pause();
-    if (key_walk_open(&subject, &k->walk, &e) != ERR_OK) {
+    if (!key_indexes_defer(&subject) && key_walk_open(&subject, &k->walk, &e) != ERR_OK) {
         sql_fail_with(run->context, &e);
     }
     sql_guard_resume(was_paused);
