@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/mem.h"
+#include "base/short_copy.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
@@ -70,14 +71,14 @@ static uint8_t *extend(struct buf *b, size_t size)
 /* Appends an item of a repeated field, with a fast path for the usual one-byte size. */
 static void put_item(struct buf *b, uint32_t field, struct bytes item)
 {
-    if (item.size == 0 || item.size >= 0x80) {
+    if (item.size >= 0x80) {
         wire_put_item(b, field, item);
         return;
     }
     uint8_t *at = extend(b, item.size + WIRE_SHORT_HEAD_SIZE);
     at[0] = (uint8_t)(field << 3 | WIRE_BYTES);
     at[1] = (uint8_t)item.size;
-    memcpy(at + WIRE_SHORT_HEAD_SIZE, item.data, item.size);
+    (void)short_copy(at + WIRE_SHORT_HEAD_SIZE, item);
 }
 
 void write_builder_put_tag(struct write_builder *b, struct bytes text)

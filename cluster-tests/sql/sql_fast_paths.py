@@ -25,6 +25,10 @@ CREATE TABLE visits (day timestamp NOT NULL, k int, word text) WITH (tsdb.hypert
 INSERT INTO visits SELECT day, k, word FROM big WHERE id < 500;
 CREATE TABLE keyed AS SELECT generate_series(0, 100000) k;
 CREATE INDEX ON keyed (k);
+CREATE TABLE documents (d jsonb);
+COPY documents FROM STDIN;
+{"bb":[1,2.50],"a":{"y":null,"x":"z"}}
+\\.
 CREATE TABLE small (k int, name text, brand text);
 INSERT INTO small SELECT i, 'n' || i % 5, 'b' || i % 3 FROM generate_series(1, 150) i;
 INSERT INTO small VALUES (0, 'it''s', NULL);
@@ -73,6 +77,7 @@ QUERIES = [
     "SELECT id FROM big ORDER BY day, id",
     "SELECT max(word), count(*) FROM visits WHERE k % 20 = 3",
     "SELECT k FROM keyed WHERE k = 77",
+    "SELECT d FROM documents",
     "SELECT host, min(v), count(v) FROM m GROUP BY 1 ORDER BY 1",
     "SELECT sum(value) FROM samples WHERE labels::jsonb ->> 'pod' = 'p3'",
     "SET work_mem = '64kB'; SELECT sum(n * id) FROM small"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The incremental CSV parser. A fast path, take_plain(), splits a simple line in one pass without
- * copying. Any other record takes two passes: find_end() finds its end with a state machine that
+/* The incremental CSV parser. A fast path, take_plain(), splits a simple line in one pass.
+ * Any other record takes two passes: find_end() finds its end with a state machine that
  * can resume when more input arrives, and split() decodes its fields into a buffer. */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE /* NOLINT(bugprone-reserved-identifier): rawmemchr */
@@ -63,6 +63,7 @@ struct csv_reader {
     bool has_line_feed; /* an LF or CRLF line end has been seen */
     bool has_lone_return;
     bool tries_plain; /* take_plain() may read the next record */
+    bool has_waited;  /* it has met the end of the input since its last record */
     struct search search;
     struct buf text;          /* the decoded fields of the record */
     struct csv_field *fields; /* owned; has one extra slot as scratch for fields beyond the width */
@@ -326,6 +327,7 @@ static inline enum csv_fault take_field(const struct csv_reader *r, struct decod
 
 static enum csv_fault split(struct csv_reader *r, struct bytes record)
 {
+    r->text.size = 0;
     buf_reserve(&r->text, record.size + 1);
     struct decoding d = {record.data, record.data + record.size, r->text.data};
     while (r->syntax.aligned && d.p < d.end && d.end[-1] == ' ') {
@@ -352,8 +354,54 @@ static enum csv_fault split(struct csv_reader *r, struct bytes record)
     return CSV_TOO_WIDE;
 }
 
-/* The common case in one pass and without copies: a line that ends with a line feed and needs no
- * decoding. False: the record needs split(). Inlined, so that 'strict' is a constant. */
+/* Skips ordinary bytes and those that are not ASCII. */
+static inline const uint8_t *skip_any_text(const struct csv_reader *r, const uint8_t *p,
+                                           bool *is_ascii)
+{
+    p = skip_ordinary(r, p);
+    if (__builtin_expect(*p < 0x80, 1)) {
+        return p;
+    }
+    *is_ascii = false;
+    while ((r->kinds[*p] == ORDINARY) | ((*p >= 0x80) & (r->kinds[*p] == ODD))) {
+        p++;
+    }
+    return p;
+}
+
+/* Reads the quoted field at 'start', and returns its end. NULL: it does not end within the line.
+ * A field with doubled quotes is appended to r->text. */
+static inline const uint8_t *take_quoted_in_line(struct csv_reader *r, const uint8_t *start,
+                                                 const uint8_t *line_feed, struct csv_field *f)
+{
+    uint8_t quote = *start++;
+    const uint8_t *p = *start == quote ? start : memchr(start, quote, (size_t)(line_feed - start));
+    if (p == NULL) {
+        return NULL;
+    }
+    *f = (struct csv_field){bytes_of(start, (size_t)(p - start)), true, false};
+    if (p[1] != quote) {
+        return p + 1;
+    }
+    /* Only the first such field of a line can move the buffer, because decoding shortens text. */
+    buf_reserve(&r->text, (size_t)(line_feed - start));
+    uint8_t *text = r->text.data + r->text.size;
+    size_t size = 0;
+    for (p = start; p < line_feed; text[size++] = *p++) {
+        if (*p != quote) {
+            continue;
+        }
+        if (*++p != quote) {
+            f->text = bytes_of(text, size);
+            r->text.size += size;
+            return p;
+        }
+    }
+    return NULL;
+}
+
+/* The common case in one pass: a record of one line that ends with a line feed and has no escape
+ * character. False: the record needs split(). Inlined, so that 'strict' is a constant. */
 __attribute__((always_inline)) static inline bool take_plain(struct csv_reader *r, bool strict,
                                                              struct csv_record *record)
 {
@@ -361,24 +409,22 @@ __attribute__((always_inline)) static inline bool take_plain(struct csv_reader *
     const uint8_t *p = data;
     const uint8_t *line_feed = NULL; /* the line's end; searched for only once a quote is seen */
     struct csv_field *f = r->fields;
+    bool is_ascii = true;
     for (;; p++, f++) {
         const uint8_t *start = p;
         if (*p != r->plain_quote) {
-            p = skip_ordinary(r, p);
+            p = strict ? skip_ordinary(r, p) : skip_any_text(r, p, &is_ascii);
             struct bytes text = strict ? trim(r, start, p) : bytes_of(start, (size_t)(p - start));
-            *f = (struct csv_field){text, false, false};
-            if (!strict && __builtin_expect(is_null_marker(r, text), 0)) {
-                f->null = true;
-            }
+            *f = (struct csv_field){text, false, !strict && is_null_marker(r, text)};
         } else {
             if (line_feed == NULL) {
                 line_feed = rawmemchr(p, '\n');
+                r->text.size = 0;
             }
-            p = memchr(start + 1, *start, (size_t)(line_feed - start) - 1);
+            p = take_quoted_in_line(r, start, line_feed, f);
             if (p == NULL) {
                 return false;
             }
-            *f = (struct csv_field){bytes_of(start + 1, (size_t)(p++ - start) - 1), true, false};
         }
         if (r->kinds[*p] != SEPARATOR || f == r->field_last) {
             break;
@@ -392,9 +438,8 @@ __attribute__((always_inline)) static inline bool take_plain(struct csv_reader *
     }
     *record = (struct csv_record){r->line++, r->fields, (size_t)(f - r->fields) + 1};
     r->details.raw = bytes_of(data, raw_size);
-    if (!strict) {
-        r->details.is_ascii = line_feed == NULL;
-    }
+    r->details.is_ascii = !strict && is_ascii && line_feed == NULL;
+    r->has_waited = false;
     r->at += size;
     return true;
 }
@@ -550,6 +595,17 @@ __attribute__((noinline)) static enum csv_result take_any(struct csv_reader *r,
     }
 }
 
+/* Whether take_plain() gets another try at a line that the end of the input has cut. It gets only
+ * one, so that a line in many pieces takes linear time. */
+static bool awaits_line_end(const struct csv_reader *r)
+{
+    if (!r->tries_plain || r->has_waited || r->ended) {
+        return false;
+    }
+    struct bytes rest = bytes_of(r->input.data + r->at, csv_reader_pending(r));
+    return rest.size < CSV_RECORD_SIZE_MAX && !bytes_has(rest, '\n') && !bytes_has(rest, '\r');
+}
+
 enum csv_result csv_reader_next(struct csv_reader *r, struct csv_record *record, struct err *e)
 {
     if (r->at == r->input.size && !r->ended) { /* some clients feed one line at a time */
@@ -558,5 +614,10 @@ enum csv_result csv_reader_next(struct csv_reader *r, struct csv_record *record,
     }
     bool taken =
         r->tries_plain && (r->strict ? take_plain(r, true, record) : take_plain(r, false, record));
+    if (!taken && awaits_line_end(r)) {
+        r->has_waited = true;
+        *record = (struct csv_record){r->line, r->fields, 0};
+        return CSV_MORE;
+    }
     return taken ? CSV_RECORD : take_any(r, record, e);
 }

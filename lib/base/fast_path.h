@@ -60,6 +60,7 @@
     X(LATE_COLUMNS, "late_columns")                                                                \
     X(LAST_ROWS, "last_rows")                                                                      \
     X(LITERAL_ROWS, "literal_rows")                                                                \
+    X(PLAIN_JSONB, "plain_jsonb")                                                                  \
     X(DEFERRED_INDEXES, "deferred_indexes")                                                        \
     X(USUAL_FIELDS, "usual_fields")                                                                \
     X(LINE_PIECES, "line_pieces")                                                                  \

@@ -82,12 +82,16 @@ bool utf8_is_valid(struct bytes text)
     }
     size_t at = skip_ascii(text.data, text.size);
     while (at < text.size) {
-        size_t size = utf8_size(bytes_of(text.data + at, text.size - at));
+        const uint8_t *p = text.data + at;
+        bool is_pair = text.size - at > 1 && p[0] >= 0xc2 && p[0] <= 0xdf && (p[1] & 0xc0) == 0x80;
+        size_t size = is_pair ? 2 : utf8_size(bytes_of(p, text.size - at));
         if (size == 0) {
             return false;
         }
         at += size;
-        at += skip_ascii(text.data + at, text.size - at);
+        if (at < text.size && text.data[at] < 0x80) {
+            at += skip_ascii(text.data + at, text.size - at);
+        }
     }
     return true;
 }

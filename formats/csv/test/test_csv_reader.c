@@ -280,3 +280,13 @@ TEST(csv_reader, a_long_record_is_resumed_wherever_a_piece_ends)
     }
     syntax = (struct csv_syntax){.separator = ','};
 }
+
+TEST(csv_reader, a_later_line_may_have_doubled_quotes_and_any_letters)
+{
+    for (int is_strict = 0; is_strict < 2; is_strict++) {
+        syntax = (struct csv_syntax){
+            .separator = ',', .quoting = is_strict ? CSV_QUOTING_STRICT : CSV_QUOTING_ANYWHERE};
+        expect_read("h\n\"a\"\"b\",xéy,\"\"\"\",\"\"\n\"c\"\"\nd\"\ne",
+                    "1:[h]\n2:[\"a\"b\"][xéy][\"\"\"][\"\"]\n3:[\"c\"\nd\"]\n5:[e]\n");
+    }
+}

@@ -10,6 +10,7 @@
 #include "proto/wire.h"
 #include "sql/dml/row_writer_state.h"
 #include "sql/functions/sql_cast.h"
+#include "sql/types/plain_jsonb.h"
 #include "sql/types/sql_skipped_times.h"
 #include "sql/types/sql_text.h"
 #include "sql/types/sql_time.h"
@@ -282,11 +283,11 @@ void sql_row_writer_drop_row(struct sql_row_writer *w)
 
 /* --- text forms. Each returns false for a text that it leaves to sql_input(). --- */
 
-static bool read_integer(struct bytes text, int64_t *out)
+static inline bool read_integer(struct bytes text, int64_t *out)
 {
     size_t start = text.size > 0 && text.data[0] == '-' ? 1 : 0;
-    int64_t value = 0;
-    if (text.size == start || text.size > 18) {
+    uint64_t value = 0;
+    if (text.size == start || text.size - start > 19) {
         return false;
     }
     for (size_t i = start; i < text.size; i++) {
@@ -296,8 +297,8 @@ static bool read_integer(struct bytes text, int64_t *out)
         }
         value = (value * 10) + digit;
     }
-    *out = start > 0 ? -value : value;
-    return true;
+    *out = (int64_t)(start > 0 ? 0 - value : value);
+    return value <= INT64_MAX;
 }
 
 /* Parses two decimal digits. Returns 100 if either byte is not a digit. */
@@ -379,24 +380,51 @@ static bool read_double(struct bytes text, uint64_t *bits)
     return n.type == NUMBER_FLOAT && n.size == text.size && (n.word << 1 != 0 || text.size <= 4);
 }
 
-bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text)
+static bool put_any_text(struct sql_row_writer *w, struct row_field *f, struct bytes text)
 {
-    struct row_field *f = &w->fields[target];
+    union sql_value value = {0};
+    return sql_input(sql_row_writer_scratch(w), f->type, text, &value) && put_typed(w, f, value);
+}
+
+/* Not inlined, because its buffer would slow down the other types. */
+__attribute__((noinline)) static bool put_jsonb_text(struct sql_row_writer *w, struct row_field *f,
+                                                     struct bytes text)
+{
+    uint8_t normal[PLAIN_JSONB_SIZE_MAX];
+    size_t size = plain_jsonb_normalize(text, normal);
+    return size > 0 ? put_long(w, f, bytes_of(normal, size)) : put_any_text(w, f, text);
+}
+
+/* Not inlined, so that integers and strings need no stack frame. */
+__attribute__((noinline)) static bool put_parsed_text(struct sql_row_writer *w, struct row_field *f,
+                                                      struct bytes text)
+{
     union sql_value value = {0};
     uint64_t bits = 0;
     if (f->stored == VALUE_DOUBLE && f->column != NULL && read_double(text, &bits)) {
         return put_word(w, f, bits);
     }
-    if (f->stored == VALUE_STRING && (!f->form.is_declared || surely_fits(f, text))) {
-        return put_long(w, f, text);
-    }
     if (f->stored == VALUE_TIMESTAMP &&
         read_time(w, text, f->type == SQL_TIMESTAMPTZ, &value.integer)) {
         return f->form.is_declared ? put_typed(w, f, value) : put_time(w, f, value.integer);
     }
-    if (sql_type_is_integer(f->type) && read_integer(text, &value.integer) &&
-        value_word_is_valid(f->stored, (uint64_t)value.integer)) {
-        return put_word(w, f, (uint64_t)value.integer);
+    if (f->type == SQL_DATE && text.size == ROW_DATE_SIZE && text.data[4] == '-' &&
+        read_date(w, text.data)) {
+        return put_word(w, f, (uint64_t)(w->date_s / 86400));
     }
-    return sql_input(sql_row_writer_scratch(w), f->type, text, &value) && put_typed(w, f, value);
+    return f->tries_plain_jsonb ? put_jsonb_text(w, f, text) : put_any_text(w, f, text);
+}
+
+bool sql_row_writer_put_text(struct sql_row_writer *w, size_t target, struct bytes text)
+{
+    struct row_field *f = &w->fields[target];
+    int64_t integer = 0;
+    if (f->integer_max > 0 && read_integer(text, &integer) && integer <= f->integer_max &&
+        integer >= -f->integer_max) {
+        return put_word(w, f, (uint64_t)integer);
+    }
+    if (f->stored == VALUE_STRING && (!f->form.is_declared || surely_fits(f, text))) {
+        return put_long(w, f, text);
+    }
+    return put_parsed_text(w, f, text);
 }

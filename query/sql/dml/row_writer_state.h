@@ -14,6 +14,8 @@ struct row_field {
     uint32_t size_max;
     bool not_null;
     bool takes_infinity;
+    bool tries_plain_jsonb;
+    int64_t integer_max;         /* of a signed integer type; else 0 */
     struct sql_stored_type form; /* how a value of a declared SQL type is stored */
     struct built_column *column; /* NULL for a tag */
 };

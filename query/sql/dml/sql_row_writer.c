@@ -4,6 +4,7 @@
 #include "sql/dml/sql_row_writer.h"
 
 #include "base/check.h"
+#include "base/fast_path.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
 #include "proto/wire.h"
@@ -128,6 +129,10 @@ static void add_field(struct sql_row_writer *w, size_t target)
                             .form = sql_stored_type_of(w->table, w->targets->indexes[target])};
     f->takes_infinity = w->targets->indexes[target].in_storage != 0 && w->table->precision < 9 &&
                         (f->form.is_declared || !table_traits(w->table)->replaces_duplicates);
+    f->tries_plain_jsonb = f->type == SQL_JSONB && fast_path_take(FAST_PATH_PLAIN_JSONB);
+    if (sql_type_is_integer(f->type) && value_kind(f->stored) == VALUE_KIND_SIGNED) {
+        f->integer_max = INT64_MAX >> (64 - value_types[f->stored].bits);
+    }
     if (field.is_tag) {
         write_builder_add_tag(&w->request, bytes_str(field.name));
     } else {

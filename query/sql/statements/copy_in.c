@@ -11,12 +11,13 @@
 #include "sql/session/sql_account.h"
 #include "sql/session/sql_session.h"
 #include "sql/session/sql_transaction.h"
+#include "sql/statements/copy_batches.h"
 #include "sql/statements/copy_statement.h"
 #include "sql/statements/sql_date_trial.h"
 #include "sql/transaction/definition_locks.h"
 #include "sql/types/sql_binary.h"
 
-enum { BATCH_SIZE = 3 * LIMIT_MIB, QUOTED_SIZE_MAX = 100 };
+enum { QUOTED_SIZE_MAX = 100 };
 
 struct copy_in {
     struct sql_execution *x;
@@ -34,7 +35,8 @@ struct copy_in {
     uint64_t skipped_count;
     const char *first_skipped; /* the line number and error of the first skipped row */
     bool in_batches;
-    uint64_t size_committed;
+    struct copy_batches batches;
+    uint64_t batch_end; /* the writer's size at which the batch is committed */
     uint64_t rows_committed;
     uint64_t line_committed; /* the line on which the last committed row begins */
 };
@@ -175,10 +177,13 @@ static void tell_of_skipped_rows(const struct copy_in *in)
 
 static bool commit_batch(struct copy_in *in)
 {
+    const struct sql_backend *b = in->x->backend;
+    uint64_t start_ms = b->monotonic_ms(b->self);
     if (!sql_transaction_finish(in->x->transaction, in->x->context)) {
         return false;
     }
-    in->size_committed = sql_row_writer_size(in->writer);
+    copy_batches_note_commit(&in->batches, b->monotonic_ms(b->self) - start_ms);
+    in->batch_end = sql_row_writer_size(in->writer) + copy_batches_next_size(&in->batches);
     in->rows_committed = sql_row_writer_row_count(in->writer);
     in->line_committed = in->reader.line;
     return true;
@@ -236,8 +241,7 @@ static void write_rows(struct copy_in *in)
             ok = skip_row(in);
             continue;
         }
-        ok = !in->in_batches || sql_row_writer_size(in->writer) - in->size_committed < BATCH_SIZE ||
-             commit_batch(in);
+        ok = !in->in_batches || sql_row_writer_size(in->writer) < in->batch_end || commit_batch(in);
         if (ok && in->watches_dates) {
             watch_dates(in);
         }
@@ -317,6 +321,16 @@ static void explain_error(struct copy_in *in)
     }
 }
 
+static bool has_checked_keys(const struct table *t)
+{
+    bool has = false;
+    for (size_t i = 0; i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        has |= constraint_is_unique(k) || k->kind == CONSTRAINT_FOREIGN_KEY;
+    }
+    return has;
+}
+
 void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
 {
     const struct sql_client *client = sql_session_client(x->session);
@@ -324,6 +338,8 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
     in.encoding = sql_copy_encoding(x, plan);
     in.in_batches = strcmp(sql_session_setting(x->session, "atomic_copy"), "off") == 0 &&
                     sql_transaction_status(x->transaction) == 'I';
+    in.batches.has_keys = has_checked_keys(plan->targets.table);
+    in.batch_end = copy_batches_next_size(&in.batches);
     for (size_t i = 0; i < plan->targets.count; i++) {
         in.forces_nulls |= plan->forced[COPY_FORCE_NULL][i] || plan->forced[COPY_FORCE_NOT_NULL][i];
     }

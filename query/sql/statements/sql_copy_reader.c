@@ -102,6 +102,14 @@ static enum outcome refuse_line(struct sql_copy_reader *r, enum csv_fault fault)
     return STOPPED;
 }
 
+/* Whether the row as written shows that all its fields are valid text. Decoding only removes ASCII
+ * characters, except that a backslash of the text format can stand for any byte. */
+static bool is_valid_as_written(const struct sql_copy_reader *r)
+{
+    return (r->format.encoding == SQL_COPY_CSV || !bytes_has(r->raw, '\\')) &&
+           !bytes_has(r->raw, 0) && utf8_is_valid(r->raw);
+}
+
 static enum outcome read_text(struct sql_copy_reader *r)
 {
     struct csv_record record;
@@ -123,7 +131,7 @@ static enum outcome read_text(struct sql_copy_reader *r)
         r->finished = true;
         return STOPPED;
     }
-    bool checks = !r->is_ascii && !r->format.of_import;
+    bool checks = !r->is_ascii && !r->format.of_import && !is_valid_as_written(r);
     for (size_t i = 0; checks && i < r->field_count && i < r->width; i++) {
         if (!sql_check_encoding(r->context, r->fields[i].text)) {
             sql_hint(r->context, "Give COPY the option ENCODING, or convert the data to UTF-8.");

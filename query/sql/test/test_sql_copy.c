@@ -170,3 +170,27 @@ TEST(sql_copy, a_copy_in_batches_says_how_far_it_got)
     buf_deinit(&data);
     session_fixture_close(&f);
 }
+
+TEST(sql_copy, integers_dates_and_jsonb_are_read_up_to_their_limits)
+{
+    static const char *const refused[][2] = {{"9223372036854775808,0,,\n", "ERROR 22003"},
+                                             {"-9999999999999999999,0,,\n", "ERROR 22003"},
+                                             {"0,32768,,\n", "ERROR 22003"},
+                                             {"0,-32769,,\n", "ERROR 22003"},
+                                             {"0,0,2023-02-29,\n", "ERROR 22008"},
+                                             {"0,0,,[1\n", "ERROR 22P02"},
+                                             {"0,0,,\n0,0,,\"\"\"\xc3\"\"\"\n", "ERROR 22021"}};
+    struct session_fixture f;
+    struct session_client *c = tables_fixture_open(&f);
+    EXPECT_RUN(c, "CREATE TABLE v (b bigint, s smallint, d date, j jsonb)", "CREATE TABLE");
+    for (size_t i = 0; i < SQL_COUNT(refused); i++) {
+        c->copy_input = bytes_str(refused[i][0]);
+        EXPECT_RUN(c, "COPY v FROM STDIN CSV", refused[i][1]);
+    }
+    c->copy_input = bytes_str("-9223372036854775808,-32768,1969-12-31,1e1\n"
+                              "9223372036854775807,32767,2024-02-29,\"[1,\"\"é\"\"]\"\n");
+    EXPECT_RUN(c, "COPY v FROM STDIN CSV; SELECT * FROM v ORDER BY b",
+               "COPY 2\n-9223372036854775808|-32768|1969-12-31|10\n"
+               "9223372036854775807|32767|2024-02-29|[1, \"é\"]");
+    session_fixture_close(&f);
+}
