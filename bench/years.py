@@ -15,7 +15,7 @@ from series import progress
 from years_history import measure_keep
 from years_node import Bench, Node, Refused, cpu_ms, cpu_ms_in_turns, expect, request, started
 from years_parts import measure_parts, measure_space, measure_trickle
-from years_series import measure_crowd, measure_pods
+from years_series import measure_crowd, measure_names, measure_pods
 
 QUICK_SCALE = 0.03
 KEYS_MIB, KEYS_MIB_MIN = 512, 64
@@ -112,9 +112,10 @@ def measure_tables(b: Bench) -> None:
         b.report.add(f"tables: write of one line, {count:,} tables", "CPU ms", ours, base, against)
 
 
-LOADS = {"pods": measure_pods, "crowd": measure_crowd, "parts": measure_parts,
-         "space": measure_space, "trickle": measure_trickle, "keys": measure_keys,
-         "columns": measure_columns, "tables": measure_tables, "history": measure_keep}
+LOADS = {"pods": measure_pods, "crowd": measure_crowd, "names": measure_names,
+         "parts": measure_parts, "space": measure_space, "trickle": measure_trickle,
+         "keys": measure_keys, "columns": measure_columns, "tables": measure_tables,
+         "history": measure_keep}
 
 
 def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None:

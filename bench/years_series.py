@@ -5,9 +5,11 @@ import contextlib
 import functools
 import json
 import os
+import pathlib
+import random
 import struct
 import urllib.parse
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from fleet import MIB
@@ -26,6 +28,9 @@ CHECKPOINT_DAYS = 10
 CHECKPOINT_SERIES = 500_000
 CROWD_MIB = 2048
 GROUP_MARK = "GGGGGGGG"
+ENDED_GROUP = 7  # PART_GROUP_ENDED of tsdb/store/part.h
+NAME_LETTERS = "bcdfghjklmnpqrstvwxz2456789"
+NAMES_DAYS = 100
 
 
 def encode_samples(end_s: int, count: int) -> bytes:
@@ -47,6 +52,11 @@ def series_heads(pods: int, samples_size: int) -> list[bytes]:
     return heads
 
 
+def send(side: Any, body: bytes) -> None:
+    snappy_literal = varint(len(body)) + b"\xfc" + struct.pack("<I", len(body) - 1)
+    request(side.address, side.api + "write", snappy_literal + body, HEADERS)
+
+
 def write_day(side: Any, b: Bench, days_ago: int, pods: int, sample_count: int) -> None:
     samples = encode_samples(b.now_s - days_ago * DAY_S, sample_count)
     for first in range(0, pods, REQUEST_PODS):
@@ -54,8 +64,7 @@ def write_day(side: Any, b: Bench, days_ago: int, pods: int, sample_count: int) 
         group = ((days_ago << 16) + first // REQUEST_PODS) * 0x9E3779B1 % 2**32
         heads = series_heads(min(REQUEST_PODS, pods - first), len(samples))
         body = (samples.join(heads) + samples).replace(GROUP_MARK.encode(), b"%08x" % group)
-        snappy_literal = varint(len(body)) + b"\xfc" + struct.pack("<I", len(body) - 1)
-        request(side.address, side.api + "write", snappy_literal + body, HEADERS)
+        send(side, body)
 
 
 def speed_up_retirement(node: Node) -> None:
@@ -108,6 +117,20 @@ def add_memory(b: Bench, nodes: list[Node], pods: int, when: str) -> None:
                  at_most=True)
 
 
+def add_disk(b: Bench, node: Node, load: str) -> None:
+    """Counts whole ended files, with both copies of their pages."""
+    size = 0
+    for path in pathlib.Path(node.cluster.data(0), "tsdb").glob("part-*"):
+        with contextlib.suppress(FileNotFoundError), path.open("rb") as part:
+            if part.read(8)[6:] == struct.pack("<H", ENDED_GROUP):
+                size += path.stat().st_size
+    count = metric(node, "tidemark_series_ended")
+    expect("ended files", size > 0, count > 0)
+    if count > 0:  # the series of a small table stay active
+        b.report.add(f"{load}: disk for each ended series", "bytes", size / count, target=40,
+                     at_most=True)
+
+
 def measure_history(b: Bench, node: Node, age: int, pods: int) -> None:
     days = min(age, 365)
 
@@ -140,6 +163,7 @@ def measure_pods(b: Bench) -> None:
             node.rest()
         b.add_growth("pods: start", "s", [node.restart() for node in nodes])
         add_memory(b, nodes, pods, "after a start")
+        add_disk(b, nodes[1], "pods")
         for name, query in recent_queries(b, pods).items():
             b.add_growth(f"pods: last hour, {name}, first", "CPU ms",
                          [cpu_ms(node, query) for node in nodes])
@@ -147,6 +171,40 @@ def measure_pods(b: Bench) -> None:
         add_memory(b, nodes, pods, "after queries")
         for node, days in zip(nodes, b.ages):
             measure_history(b, node, days, pods)
+
+
+def named_series(rng: random.Random, pods: int, day_end_s: int) -> Iterator[bytes]:
+    """Pods with names as in Kubernetes, three to a deployment. Each ends at a time of its own.
+    Half of a pod's metrics belong to its application, and a fifth have one more label."""
+    for pod in range(pods):
+        if pod % 3 == 0:
+            app, template = rng.randrange(20), "".join(rng.choices(NAME_LETTERS, k=10))
+        samples = encode_samples(day_end_s - rng.randrange(DAY_S // 2), len(SAMPLE_AGES_S))
+        labels = encode_labels({
+            "cluster": "eu-1", "container": f"app{app}", "job": "pods",
+            "instance": f"10.2.{rng.randrange(256)}.{rng.randrange(256)}:9090",
+            "namespace": f"team-{app % 7}", "node": f"node-{rng.randrange(200)}",
+            "pod": f"app{app}-{template}-{''.join(rng.choices(NAME_LETTERS, k=5))}"})
+        for number in range(METRICS):
+            owner = f"app{app}" if number % 2 else "process"
+            own = encode_labels({"__name__": f"{owner}_metric_{number}_total"} if number >= 10 else
+                                {"__name__": f"{owner}_seconds_bucket", "le": str(2**number)})
+            yield field(1, b"".join(text for _, text in sorted((labels | own).items())) + samples)
+
+
+def measure_names(b: Bench) -> None:
+    pods, rng = max(6, b.scaled(100)), random.Random(1)
+    with started(b, "names") as node:
+        speed_up_retirement(node)
+        for days_ago in reversed(range(NAMES_DAYS)):
+            series = list(named_series(rng, pods, b.now_s - days_ago * DAY_S))
+            rng.shuffle(series)  # as the shards of a sender do
+            send(node, b"".join(series))
+            if days_ago % CHECKPOINT_DAYS == 0:
+                node.sql("CHECKPOINT")
+        node.rest()
+        node.restart()
+        add_disk(b, node, "names")
 
 
 def load_crowd(node: Node, b: Bench, days: int, pods: int) -> int:

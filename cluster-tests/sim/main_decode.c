@@ -14,6 +14,7 @@
 #include "tsdb/codec/bundle.h"
 #include "tsdb/codec/encoding.h"
 #include "tsdb/codec/text_copies.h"
+#include "tsdb/store/ended_page.h"
 #include "tsdb/store/part.h"
 #include "wal/wal_record.h"
 
@@ -101,11 +102,18 @@ static bool put_tags(const struct block_header *h, const struct block_column *co
     return ok;
 }
 
-/* Appends the decompressed records in a block of an ended file. A head is not compressed. */
+/* Appends the decompressed tags in a block of an ended file. A head is not compressed. */
 static void put_ended_page(const struct block_column *c, struct buf *out)
 {
     struct buf packed = {0};
-    (void)(put_column(c, &packed) && text_copies_get(buf_bytes(&packed), UINT32_MAX, out));
+    struct ended_page page;
+    (void)put_column(c, &packed);
+    if (ended_page_init(&page, buf_bytes(&packed), SIZE_MAX)) {
+        buf_put_bytes(out, buf_bytes(&page.texts));
+    } else {
+        (void)text_copies_get(buf_bytes(&packed), UINT32_MAX, out);
+    }
+    ended_page_deinit(&page);
     buf_deinit(&packed);
 }
 

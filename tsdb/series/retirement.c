@@ -222,6 +222,7 @@ static void make_images(const struct version *v, const struct table *t, struct r
         size_t end = all->count * (i + 1) / parts;
         struct ended_image *image = ended_image_make(
             next_number(v), dropped_tags(t), table_is_rollup(t), all->items + first, end - first);
+        image->packs_pages = catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_6;
         image->next = v->frozen->ended;
         v->frozen->ended = image;
         (void)atomic_fetch_add(&image->head->references, 1);

@@ -5,43 +5,19 @@
 #include "base/mem.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/codec/text_copies.h"
-#include "tsdb/core/difference.h"
 #include "tsdb/store/blob_part.h"
 #include "tsdb/store/part_writer.h"
 
 #include <stdlib.h>
 
-enum { PAGE_RECORDS_MAX = 128, PAGE_SIZE_FULL = 64 * LIMIT_KIB, COPY_COUNT = 2 };
+enum { COPY_COUNT = 2 };
 enum { ITEM_HEAD = 1, ITEM_FIRST_PAGE };
 
-/* --- records --- */
-
-static void put_record(struct buf *out, const struct ended_record *before,
-                       const struct ended_record *r)
-{
-    buf_put_blob(out, r->key);
-    buf_put_blob(out, bytes_equal(r->key, r->tags) ? (struct bytes){0} : r->tags);
-    difference_put(out, before->id, r->id);
-    difference_put(out, before->index_created, r->index_created);
-    difference_put(out, (uint64_t)before->time_first, (uint64_t)r->time_first);
-    difference_put(out, (uint64_t)before->time_last, (uint64_t)r->time_last);
-}
-
-bool ended_record_next(struct cursor *page, struct ended_record *r)
-{
-    if (page->bad || page->size == 0) {
-        return false;
-    }
-    r->key = cursor_blob(page);
-    r->tags = cursor_blob(page);
-    r->tags = r->tags.size > 0 ? r->tags : r->key;
-    r->id = difference_read(page, r->id);
-    r->index_created = difference_read(page, r->index_created);
-    r->time_first = (int64_t)difference_read(page, (uint64_t)r->time_first);
-    r->time_last = (int64_t)difference_read(page, (uint64_t)r->time_last);
-    page->bad = page->bad || r->id == 0 || r->tags.size < r->key.size;
-    return !page->bad;
-}
+/* A decoded page in the cache of parts. */
+struct cached_base {
+    struct cached cached;
+    struct ended_page page;
+};
 
 /* --- images --- */
 
@@ -106,12 +82,12 @@ struct ended_image *ended_image_make(uint64_t number, uint64_t dropped_tags, boo
     qsort(records, count, sizeof *records, compare_keys);
     for (size_t at = 0; at < count;) {
         size_t offset = image->records.size;
-        size_t end = count - at < PAGE_RECORDS_MAX ? count : at + PAGE_RECORDS_MAX;
+        size_t end = count - at < ENDED_PAGE_RECORDS_MAX ? count : at + ENDED_PAGE_RECORDS_MAX;
         struct ended_record before = {0};
         id_list_add(&image->offsets, offset);
         buf_put_blob(&head, records[at].key);
-        for (; at < end && image->records.size - offset < PAGE_SIZE_FULL; at++) {
-            put_record(&image->records, &before, &records[at]);
+        for (; at < end && image->records.size - offset < ENDED_PAGE_SIZE_FULL; at++) {
+            ended_record_put(&image->records, &before, &records[at]);
             before = records[at];
         }
     }
@@ -144,24 +120,36 @@ struct bytes ended_image_page(const struct ended_image *image, size_t page)
 
 /* --- files --- */
 
-/* Appends the head and each compressed page as a blob. */
+static void put_page_as_copies(struct bytes plain, struct buf *out)
+{
+    struct text_copies *copies = text_copies_open();
+    struct cursor in = cursor_of(plain);
+    struct ended_record r = {0};
+    for (struct cursor start = in; ended_record_next(&in, &r);) {
+        text_copies_put(copies, cursor_take(&start, start.size - in.size), out);
+    }
+    CHECK(cursor_done(&in));
+    text_copies_close(copies);
+}
+
+/* Appends the head and each stored page as a blob. */
 static void put_items(const struct ended_image *image, struct buf *out)
 {
-    struct buf packed = {0};
+    struct ended_packer *packer = ended_packer_open();
+    struct buf stored = {0};
     buf_put_blob(out, image->head->encoded);
     for (size_t i = 0; i < image->head->page_count; i++) {
-        struct text_copies *copies = text_copies_open();
-        struct cursor in = cursor_of(ended_image_page(image, i));
-        struct ended_record r = {0};
-        buf_reset(&packed);
-        for (struct cursor start = in; ended_record_next(&in, &r);) {
-            text_copies_put(copies, cursor_take(&start, start.size - in.size), &packed);
+        buf_reset(&stored);
+        if (image->packs_pages) {
+            ended_packer_put(packer, ended_image_page(image, i), &stored);
+        } else {
+            put_page_as_copies(ended_image_page(image, i), &stored);
         }
-        CHECK(cursor_done(&in));
-        text_copies_close(copies);
-        buf_put_blob(out, buf_bytes(&packed));
+        CHECK(ended_page_is_packed(buf_bytes(&stored)) == image->packs_pages);
+        buf_put_blob(out, buf_bytes(&stored));
     }
-    buf_deinit(&packed);
+    buf_deinit(&stored);
+    ended_packer_close(packer);
 }
 
 enum err_code ended_file_write(struct io *io, const char *dir, const struct ended_image *image,
@@ -223,14 +211,75 @@ enum err_code ended_file_read_head(struct part *file, struct buf *scratch, struc
     return code == ERR_OK && *out == NULL ? refuse(file, e) : code;
 }
 
-enum err_code ended_file_read_page(struct part *file, size_t page, struct buf *out, struct err *e)
+static void free_base(struct cached *base)
 {
+    ended_page_deinit(&((struct cached_base *)base)->page);
+    mem_free(base);
+}
+
+/* On success the caller owns a reference to *out. A file that is known to be damaged bypasses the
+ * cache, so that an eviction cannot make a verified page fail in the middle of an entry (Y2). */
+static enum err_code read_base(struct part *file, size_t page, struct cached_base **out,
+                               struct err *e)
+{
+    const struct part_indexes *blocks = part_is_damaged(file) ? NULL : part_indexes(file);
+    struct part_file place = blocks != NULL ? *blocks->own.file : (struct part_file){0};
+    place.key.offset = UINT64_MAX - page;       /* no block has such an offset */
+    place.key.variant = ENDED_PAGE_RECORDS_MAX; /* ended_scan.c caches records by their slots */
+    *out = (struct cached_base *)part_cache_find(place.cache, &place.key);
+    if (*out != NULL) {
+        return ERR_OK;
+    }
+    struct cached_base *base = mem_zalloc(sizeof *base);
     struct buf packed = {0};
     enum err_code code = read_item(file, ITEM_FIRST_PAGE + page, &packed, e);
-    buf_reset(out);
-    if (code == ERR_OK && !text_copies_get(buf_bytes(&packed), LIMIT_BLOCK_SIZE_MAX, out)) {
+    if (code == ERR_OK && !ended_page_init(&base->page, buf_bytes(&packed), page)) {
         code = refuse(file, e);
     }
     buf_deinit(&packed);
+    if (code != ERR_OK) {
+        free_base(&base->cached);
+        return code;
+    }
+    base->cached = (struct cached){
+        .key = place.key, .size = sizeof *base + base->page.texts.capacity, .release = free_base};
+    part_cache_put(place.cache, &base->cached);
+    *out = base;
+    return ERR_OK;
+}
+
+static enum err_code unpack_with_bases(struct part *file, const struct ended_page *p,
+                                       struct buf *out, struct err *e)
+{
+    struct cached_base *held[ENDED_PAGE_BASES_MAX] = {0};
+    const struct ended_page *bases[ENDED_PAGE_BASES_MAX] = {0};
+    enum err_code code = ERR_OK;
+    for (size_t i = 0; i < p->base_count && code == ERR_OK; i++) {
+        code = read_base(file, p->bases[i], &held[i], e);
+        bases[i] = code == ERR_OK ? &held[i]->page : NULL;
+    }
+    if (code == ERR_OK && !ended_page_unpack(p, bases, out)) {
+        code = refuse(file, e);
+    }
+    for (size_t i = 0; i < p->base_count && held[i] != NULL; i++) {
+        cached_unref(&held[i]->cached);
+    }
+    return code;
+}
+
+enum err_code ended_file_read_page(struct part *file, size_t page, struct buf *out, struct err *e)
+{
+    struct buf stored = {0};
+    enum err_code code = read_item(file, ITEM_FIRST_PAGE + page, &stored, e);
+    buf_reset(out);
+    if (code == ERR_OK && ended_page_is_packed(buf_bytes(&stored))) {
+        struct ended_page p;
+        code = ended_page_init(&p, buf_bytes(&stored), page) ? unpack_with_bases(file, &p, out, e)
+                                                             : refuse(file, e);
+        ended_page_deinit(&p);
+    } else if (code == ERR_OK && !text_copies_get(buf_bytes(&stored), LIMIT_BLOCK_SIZE_MAX, out)) {
+        code = refuse(file, e);
+    }
+    buf_deinit(&stored);
     return code;
 }

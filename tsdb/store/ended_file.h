@@ -6,30 +6,16 @@
  * (ended_set.h) and the pages twice, because applying must wait while a page is unreadable.
  *
  *   block:   series id   2^32 * copy + 1 for the head, + 2 + n for page n
- *            one row     the next piece of the head or of the compressed page (text_copies.h)
- *   page:    record ...                                     by ascending key
- *   record:  key blob | tags blob, empty if they equal the key | id | creation index
- *            | first time | last time
+ *            one row     the next piece of the head or of the stored page
  *
- * The four numbers are zigzag varints of the difference from the record before. Any thread. */
+ * Cluster version 5 stores each plain page (ended_page.h) in the form of text_copies.h. Version 6
+ * stores packed pages. Reading one also reads its bases, through the cache of parts. Any thread. */
 #ifndef TIDEMARK_TSDB_STORE_ENDED_FILE_H
 #define TIDEMARK_TSDB_STORE_ENDED_FILE_H
 
 #include "tsdb/catalog/ended_set.h"
+#include "tsdb/store/ended_page.h"
 #include "tsdb/store/part.h"
-
-struct ended_record {
-    struct bytes key;
-    struct bytes tags;
-    uint64_t id;
-    uint64_t index_created;
-    int64_t time_first; /* all rows and buckets of the series lie within these times */
-    int64_t time_last;
-};
-
-/* Reads the next record of a page. *r must be the record before it, or zeroed for the first.
- * False: the page has ended, or is malformed and page->bad is set. */
-bool ended_record_next(struct cursor *page, struct ended_record *r);
 
 /* The content of an ended file. Readers use it until the checkpoint has written the file. */
 struct ended_image {
@@ -37,6 +23,7 @@ struct ended_image {
     struct ended_head *head; /* one reference */
     struct buf records;
     struct id_list offsets; /* where each page begins in 'records', and where the last one ends */
+    bool packs_pages;       /* set by the maker, from cluster version 6 on */
 };
 
 /* 'records' come by ascending id, and get sorted by key. The caller owns the image. */
@@ -49,7 +36,7 @@ struct bytes ended_image_page(const struct ended_image *image, size_t page);
 MUST_CHECK enum err_code ended_file_write(struct io *io, const char *dir,
                                           const struct ended_image *image, struct part **out,
                                           struct err *e);
-/* These two fail with ERR_CORRUPT or ERR_IO if neither copy is readable. */
+/* These two fail with ERR_CORRUPT or ERR_IO if neither copy is readable. A page comes plain. */
 MUST_CHECK enum err_code ended_file_read_head(struct part *file, struct buf *scratch,
                                               struct ended_head **out, struct err *e);
 MUST_CHECK enum err_code ended_file_read_page(struct part *file, size_t page, struct buf *out,
