@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/random.h"
 #include "io/io_posix.h"
+#include "tsdb/codec/compressed_text.h"
 #include "tsdb/codec/encoding.h"
 #include "tsdb/store/part_writer.h"
 
@@ -223,6 +224,75 @@ static void measure_shapes(const struct load *l)
     mem_free(words);
 }
 
+/* --- text --- */
+
+enum { TEXT_BLOCK_SIZE = 128 * LIMIT_KIB };
+
+/* URLs with words of unequal frequency. A third of them end in a random token. */
+static void make_urls(struct random *r, struct buf *text, size_t size)
+{
+    while (text->size < size) {
+        buf_printf(text, "https://www.site%u.example/catalog", (unsigned)random_below(r, 20));
+        for (size_t i = 0; i < 3; i++) {
+            struct random word = random_seeded(random_below(r, UINT64_C(2) << random_below(r, 14)));
+            buf_put_u8(text, '/');
+            for (uint64_t left = random_between(&word, 3, 8); left > 0; left--) {
+                buf_put_u8(text, (uint8_t)random_between(&word, 'a', 'z'));
+            }
+        }
+        buf_printf(text, "/item?id=%u", (unsigned)random_below(r, 3000));
+        if (random_chance(r, 1, 3)) {
+            buf_printf(text, "&session=%016llx", (unsigned long long)random_u64(r));
+        }
+    }
+    text->size = size;
+}
+
+static void put_zstd(struct buf *out, struct bytes text)
+{
+    buf_reserve(out, ZSTD_compressBound(text.size));
+    out->size = ZSTD_compress(out->data, out->capacity, text.data, text.size, 1);
+    CHECK(!ZSTD_isError(out->size));
+}
+
+static bool get_zstd(struct bytes data, size_t size, struct buf *text)
+{
+    return ZSTD_decompress(buf_extend(text, size), size, data.data, data.size) == size;
+}
+
+static void measure_text(const struct load *l, bool is_ours)
+{
+    struct random r = random_seeded(1);
+    struct buf text = {0};
+    struct buf data = {0};
+    struct buf back = {0};
+    double size = 0;
+    double put_us = 0;
+    double get_us = 0;
+    make_urls(&r, &text, l->values * 8 / TEXT_BLOCK_SIZE * TEXT_BLOCK_SIZE);
+    for (size_t at = 0; at < text.size; at += TEXT_BLOCK_SIZE) {
+        const struct bytes block = {text.data + at, TEXT_BLOCK_SIZE};
+        buf_reset(&data);
+        buf_reset(&back);
+        double start = busy_us();
+        (is_ours ? compressed_text_put : put_zstd)(&data, block);
+        double middle = busy_us();
+        bool good = (is_ours ? compressed_text_get : get_zstd)(buf_bytes(&data), block.size, &back);
+        get_us += busy_us() - middle;
+        put_us += middle - start;
+        size += (double)data.size;
+        CHECK(good);
+        CHECK(bytes_equal(buf_bytes(&back), block));
+    }
+    const char *side = is_ours ? "ours" : "zstd -1";
+    print("URLs", side, "encoded, MB/s", (double)text.size / put_us);
+    print("URLs", side, "bytes per byte", size / (double)text.size);
+    print("URLs", side, "decoded, MB/s", (double)text.size / get_us);
+    buf_deinit(&back);
+    buf_deinit(&data);
+    buf_deinit(&text);
+}
+
 /* --- tables --- */
 
 /* Makes a table with a timestamp and 'columns' columns of doubles. */
@@ -348,6 +418,8 @@ int main(int argc, char **argv)
     long rounds = strtol(argv[2], NULL, 10);
     for (long round = 0; round < rounds; round++) {
         measure_shapes(&l);
+        measure_text(&l, true);
+        measure_text(&l, false);
         measure_fleet(&l, 50);
         measure_fleet(&l, 500);
         measure_fleet(&l, BLOCK);
