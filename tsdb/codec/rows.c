@@ -120,8 +120,8 @@ static void append_heap_range(struct buf *to, struct bytes heap, size_t from, si
 }
 
 /* Strings that are adjacent in 'heap' are copied together. */
-static void append_strings(struct buf *to, uint64_t *copies, struct bytes heap,
-                           const struct rows_column *c, size_t from, size_t count)
+static void append_heap_strings(struct buf *to, uint64_t *copies, struct bytes heap,
+                                const struct rows_column *c, size_t from, size_t count)
 {
     const uint64_t *words = c->words + from;
     const uint8_t *nulls = c->nulls + from;
@@ -160,7 +160,7 @@ static void append_column(struct rows *dst, const struct rows *src, size_t colum
         memcpy(to->words + dst->count, c->words + from, count * sizeof *c->words);
         return;
     }
-    append_strings(&dst->heap, to->words + dst->count, buf_bytes(&src->heap), c, from, count);
+    append_heap_strings(&dst->heap, to->words + dst->count, buf_bytes(&src->heap), c, from, count);
 }
 
 void rows_append(struct rows *dst, const struct rows *src, size_t from, size_t to)

@@ -401,8 +401,8 @@ struct gathered_rows {
 };
 
 /* Adds a row, unless there are enough or its values need a conversion. */
-static bool gather_row(struct gathered_rows *g, const struct rows *rows, size_t max,
-                       const struct memory_chunk *c, size_t row)
+static bool add_gathered(struct gathered_rows *g, const struct rows *rows, size_t max,
+                         const struct memory_chunk *c, size_t row)
 {
     if (g->count == GATHERED_ROWS_MAX || rows->count + g->count >= max || c->table != rows->table ||
         c->is_sparse) {
@@ -495,7 +495,7 @@ static bool gather_ordered(struct memory_source *s, struct rows *rows, size_t ma
     size_t at = s->piece_at;
     size_t taken = 0; /* rows of that piece */
     while (at < s->piece_count &&
-           gather_row(&g, rows, max, s->pieces[at].chunk, s->pieces[at].from + taken)) {
+           add_gathered(&g, rows, max, s->pieces[at].chunk, s->pieces[at].from + taken)) {
         taken = s->pieces[at].from + taken + 1 < s->pieces[at].to ? taken + 1 : 0;
         at += taken == 0 ? 1 : 0;
     }
@@ -516,7 +516,7 @@ static bool gather_sorted(struct memory_source *s, struct rows *rows, size_t max
     for (size_t at = s->place_at; at < s->place_count; at++) {
         const struct memory_place *p = &s->places[at];
         bool merges = s->merges && at + 1 < s->place_count && p[1].time == p->time;
-        if (merges || !gather_row(&g, rows, max, s->pieces[p->chunk].chunk, p->row)) {
+        if (merges || !add_gathered(&g, rows, max, s->pieces[p->chunk].chunk, p->row)) {
             break;
         }
     }

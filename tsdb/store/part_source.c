@@ -443,6 +443,12 @@ static enum err_code read_shared(struct part_source *s, struct rows *rows, struc
     }
     s->decoded_next = end;
     s->rows_read += end - first;
+    while (first < end && shared->rows.times[first] < s->from) {
+        first++;
+    }
+    while (first < end && shared->rows.times[end - 1] > s->until) {
+        end--;
+    }
     if (first < end) {
         rows_append(rows, &shared->rows, first, end);
     }
