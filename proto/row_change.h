@@ -32,7 +32,8 @@ struct row_change {
  * WriteRequests. */
 void row_change_put(struct buf *body, const struct row_change *change);
 /* Marks a removal as part of an UPDATE, which writes the rows again in later steps, usually with
- * another time or series. Only kept checkpoints read the mark. Cluster version 6. */
+ * another time or series. On an update, the mark says that a key changes. Only kept checkpoints
+ * read it. Cluster version 6. */
 void row_change_mark_move(struct buf *body);
 bool row_change_is_move(struct bytes body);
 /* Reads a STEP_UPDATE_ROWS or STEP_REMOVE_ROWS without decompressing its rows. The result borrows

@@ -2,6 +2,7 @@
 """The checkpoints that nodes keep for RESTORE: kept.py PROGRAMS [unittest options]"""
 
 import pathlib
+import re
 import signal
 import tempfile
 import unittest
@@ -112,6 +113,24 @@ class Standalone(Case):
         for name in missing:
             self.assertEqual(self.sql(f"RESTORE TABLE {name}")[0][2], 3)
 
+    def test_a_drop_beyond_the_rate_limit_is_not_undone_in_part_unless_asked(self):
+        for i in range(14):
+            self.create(f"t{i}", 3)
+        for i in range(14):
+            self.sql(insertion(f"t{i}", 1), f"DROP TABLE t{i}")
+        self.sql("CHECKPOINT")
+        self.nodes.stop(0, signal.SIGKILL)
+        self.nodes.start_all()
+        refused_count = 0
+        for i in range(14):
+            try:
+                self.assertEqual(self.sql(f"RESTORE TABLE t{i}")[0][2], 4)
+            except psycopg.errors.ObjectNotInPrerequisiteState as error:
+                source = re.search(r"FROM CHECKPOINT \d+", str(error))[0]
+                self.assertEqual(self.sql(f"RESTORE TABLE t{i} {source}")[0][2], 3)
+                refused_count += 1
+        self.assertIn(refused_count, range(1, 5))
+
     def test_a_drop_is_preferred_to_the_keep_of_an_empty_namesake(self):
         self.create("t", 9)
         self.assertEqual(self.sql("DROP TABLE t", f"CREATE TABLE t {SERIES}",
@@ -150,6 +169,10 @@ class Standalone(Case):
         load("a.csv", f"time,k,v\n{time},c,0\n", table)
         self.assertEqual(self.sql("RESTORE TABLE t")[0][2], 1)
         self.expect_notice(r"later change needs FROM CHECKPOINT \d+: import")
+        load("a.csv", f"time,k,v\n{time},c,7\n", table)
+        with self.assertRaisesRegex(psycopg.Error, "(?s)later import.* AS .*FROM CHECKPOINT"):
+            self.sql("RESTORE TABLE t")
+        self.assertEqual(self.sql("RESTORE TABLE t AS o", "SELECT v FROM o WHERE k = 'c'"), [(0,)])
 
     def test_the_copied_history_of_a_rewrite_needs_no_quota(self):
         self.create_history()

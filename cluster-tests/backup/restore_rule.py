@@ -4,9 +4,10 @@
 Each restore() follows a dry run, which must predict its result and its warnings.
 """
 
+import itertools
 import unittest
 
-from harness import SqlCluster
+from harness import SqlCluster, ended_series
 from harness.upgrade_cluster import UpgradeCluster, released
 from restore_statement import FLAGS, HYPERTABLE, PROGRAMS, PURGE, Case
 
@@ -163,8 +164,7 @@ class Rows(RuleCase):
         for _ in range(2):
             self.assertEqual(self.restore(backup), {"t": (False, 0, 50)})
         self.sql("UPDATE t SET v = 0 WHERE v = 7")
-        self.assertEqual(self.restore(backup), {"t": (False, 1, 49)})
-        self.said("1 restored rows have the series and time of a live row")
+        self.refuses("55000", backup, "no key")
         self.mistake("UPDATE t SET v = -v")
         self.refuses("55000", backup, "no key")
 
@@ -177,7 +177,7 @@ class Rows(RuleCase):
         self.sql("UPDATE t SET n = 0 WHERE n = 7")
         self.refuses("55000", backup, "no key")
 
-    def test_rows_that_an_update_has_moved_are_not_doubled_silently(self):
+    def test_rows_that_an_update_has_moved_are_not_doubled(self):
         hosts = "INSERT INTO t SELECT to_timestamp(i), 'h' FROM generate_series(1, 50) i"
         for table, change in (([METERS, fill("a")], "k = 'b'"), (PAIRS, "id = -id"),
                               ([HYPERTABLE, hosts], "time = time + interval '1 day'")):
@@ -186,15 +186,99 @@ class Rows(RuleCase):
             self.mistake(f"UPDATE t SET {change}")
             self.refuses("55000", "TABLE t", "precedes an update")
             self.refuses("55000", f"DATABASE {self.database}", "(twice|precedes an update)")
-            self.restore(backup)
-            self.said(f"up to {count} restored rows are old versions.* AS")
+            self.refuses("55000", backup, f"up to {count} rows twice")
 
-    def test_a_small_update_after_a_backup_is_reported(self):
-        self.sql(*PAIRS, "SELECT pg_create_restore_point('p')")
+    def test_a_small_update_of_a_key_is_known_without_kept_checkpoints(self):
+        self.sql("SET CLUSTER SETTING ts.checkpoint.keep = 0", *PAIRS)
+        self.addCleanup(self.cluster.psql, "RESET CLUSTER SETTING ts.checkpoint.keep")
         backup = self.saved()
-        self.sql("UPDATE t SET id = 99 WHERE id = 1")
-        self.restore(backup)
-        self.said("up to 1 restored rows are old versions")
+        self.sql("UPDATE t SET id = 99, a = 'x' WHERE id = 1", REWRITE, "CHECKPOINT")
+        self.restart(0)
+        self.connect(0)
+        self.refuses("55000", backup, "up to 1 rows twice")
+        self.sql("DELETE FROM t WHERE id = 99")
+        self.assertEqual(self.restore(backup), {"t": (False, 1, 19)})
+
+    def test_updates_that_double_nothing_do_not_prevent_a_restore(self):
+        self.sql(*PAIRS, "UPDATE t SET id = -id")
+        backup = self.saved()
+        self.sql("UPDATE t SET id = id, a = 'x'", "DELETE FROM t WHERE id < -5", REWRITE, PAIRS[1])
+        self.assertEqual(self.restore(backup), {"t": (False, 15, 5)})
+        for loss in (["TRUNCATE t"], ["DROP TABLE t", METERS]):
+            self.sql("DROP TABLE t", METERS, fill("a"))
+            backup = self.saved()
+            self.sql("UPDATE t SET k = 'b'", *loss, fill("b"))
+            self.assertEqual(self.restore(backup), {"t": (False, 72, 0)})
+
+    def test_two_sources_do_not_bring_two_versions_of_a_row(self):
+        for loss, order in itertools.product(("TRUNCATE t", "DROP TABLE t"), (1, -1)):
+            self.sql("DROP TABLE IF EXISTS t", METERS, fill("a"))
+            first, second = [self.saved(), "TABLE t"][::order]
+            self.sql("UPDATE t SET k = 'b'")
+            self.mistake(loss)
+            self.restore(first)
+            self.refuses("55000", second, "rows twice")
+
+    def test_rows_that_a_rewrite_has_rounded_are_not_doubled(self):
+        for column, types in (("v", ("int", "float8")),
+                              ("time", ("timestamptz(0)", "timestamptz"))):
+            self.sql("DROP TABLE IF EXISTS t", HYPERTABLE.replace("int8", "float8"),
+                     "INSERT INTO t VALUES (to_timestamp(0.25), 'h', 1.25)")
+            backup = self.saved()
+            self.sql(*(f"ALTER TABLE t ALTER {column} TYPE {name}" for name in types))
+            self.refuses("55000", backup, "(no key|rows twice)")
+
+    def test_a_rewrite_of_no_rows_does_not_hide_their_truncation(self):
+        for table in (["CREATE TABLE t AS SELECT 1 AS w"], [METERS, KEEP, fill("a")],
+                      [METERS, fill("a"), VIEW, PURGE.format(2)]):
+            self.sql("DROP TABLE IF EXISTS t, copy", *table)
+            before = self.contents()
+            self.mistake("TRUNCATE t")
+            self.mistake("ALTER TABLE t ALTER w TYPE int USING w * 2")
+            self.restore("TABLE t AS copy")
+            self.assertEqual(self.contents("copy"), before)
+
+    def test_renames_contradict_the_names_of_another_site(self):
+        other = "CREATE TABLE u (LIKE t INCLUDING ALL)"
+        backup = self.backup_of_other_site(*PAIRS, other)
+        tables = [f"ALTER TABLE {old} RENAME TO {new}" for old, new in ("tx", "ut", "xu")]
+        self.sql(PAIRS[0], other)
+        for renames in SWAP, [*SWAP, REWRITE], SWAP[:1], tables:
+            self.sql("DROP TABLE t, u", PAIRS[0], other, *renames)
+            self.refuses("42804", backup, "was renamed to")
+        self.sql("DROP TABLE t", "CREATE TABLE n (id int PRIMARY KEY, b text, c text)",
+                 "ALTER TABLE n RENAME c TO a", "ALTER TABLE n RENAME TO t")
+        self.assertEqual(self.restore(backup), {"t": (False, 20, 0)})
+
+    def test_a_dry_run_predicts_a_missing_parent(self):
+        self.sql(*PAIRS, "CREATE TABLE u (id int8 REFERENCES t)",
+                 "INSERT INTO u VALUES (1), (NULL)")
+        self.mistake("TRUNCATE t, u")
+        for suffix in (" DRY RUN", ""):
+            self.fails("23503", f"RESTORE TABLE u{suffix}", "(?s)u_id_fkey.*referenced table first")
+        self.sql(f"RESTORE DATABASE {self.database} DRY RUN", "RESTORE TABLE t")
+        self.assertEqual(self.restore("TABLE u"), {"u": (False, 2, 0)})
+
+    def test_a_dry_run_predicts_quotas(self):
+        self.sql(METERS, fill("a"), fill("b"), "CREATE VIEW v AS SELECT k FROM t")
+        for quota, needed in ("max_tables", 2), ("max_columns", 6), ("max_series", 2):
+            self.mistake("DROP TABLE t CASCADE")
+            self.sql(f"ALTER DATABASE {self.database} SET {quota} = {needed - 1}")
+            for suffix in (" DRY RUN", ""):
+                self.fails("54000", f"RESTORE TABLE t{suffix}", quota)
+            self.sql(f"ALTER DATABASE {self.database} SET {quota} = {needed}")
+            self.assertEqual(self.restore()["t"][1], 144)
+
+    def test_it_does_not_wait_for_series_that_are_too_few_to_end(self):
+        self.sql(METERS, fill("a"), fill("b"), *(
+            f"SET CLUSTER SETTING {k} = '{v}'" for k, v in ended_series.SETTINGS.items()))
+        self.cluster.wait("ended series", lambda: self.sql("CHECKPOINT") or [
+            row[0] for row in self.sql("SHOW QUOTAS") if row[0] == self.database and not row[5]])
+        self.sql(*(f"RESET CLUSTER SETTING {name}" for name in ended_series.SETTINGS),
+                 f"ALTER DATABASE {self.database} SET max_series = 2")
+        self.mistake("DROP TABLE t")
+        self.assertEqual(self.restore(), {"t": (True, 144, 0)})
+        self.assertNotIn("waiting", str(self.notices))
 
     def test_a_delete_with_new_rows_is_no_update(self):
         self.sql(METERS, fill("a"))
@@ -349,6 +433,38 @@ class Policies(RuleCase):
         self.assertNotRegex(str(self.sql("SHOW CREATE TABLE copy")), "1d|1h")
 
 
+class Version5(RuleCase):
+    """It records no lineage, like release 0.5.0."""
+
+    @classmethod
+    def make_cluster(cls):
+        return SqlCluster(PROGRAMS, 1, [*FLAGS, f"--backup-dirs={cls.backups}",
+                                        "--test-cluster-version=5"])
+
+    def changed(self, *statements):
+        self.sql("DROP TABLE IF EXISTS t", *PAIRS)
+        backup = self.saved()
+        self.sql(*statements)
+        return backup
+
+    def test_a_conversion_is_refused(self):
+        using = "ALTER TABLE t ALTER a TYPE text USING lower(a)"
+        for loss, more in itertools.product(
+                (["DELETE FROM t WHERE id > 5"], ["TRUNCATE t"], ["DROP TABLE t", PAIRS[0]]),
+                ([], [REWRITE])):
+            self.refuses("42804", self.changed(*loss, using, *more), "converted values")
+
+    def test_other_rewrites_are_accepted(self):
+        for changes in ([REWRITE, "CHECKPOINT", "TRUNCATE t"], ["DROP TABLE t", PAIRS[0], REWRITE],
+                        ["DELETE FROM t WHERE id > 5", REWRITE, "ALTER TABLE t DROP z"],
+                        ["DELETE FROM t WHERE id > 5", REWRITE, "UPDATE t SET a = 1 WHERE id = 1"]):
+            self.restore(self.changed(*changes))
+            self.assertEqual(self.value("SELECT count(*) FROM t"), 20)
+
+    def test_a_row_id_shows_an_updated_key(self):
+        self.refuses("55000", self.changed("UPDATE t SET id = 99 WHERE id = 1"), "rows twice")
+
+
 class Release(RuleCase):
     """The node begins as release 0.5.0, which records no lineage."""
 
@@ -376,8 +492,7 @@ class Release(RuleCase):
         self.sql("TRUNCATE u", "DELETE FROM t WHERE id > 1", *SWAP, REWRITE.replace("z", "y"))
         self.assertEqual(self.restore(backup.replace("TABLE t", "TABLE u")), {"u": (False, 20, 0)})
         self.said("matched by name")
-        self.restore(backup.replace("TABLE t", "TABLE n"))
-        self.said("matched by name")
+        self.fails("42804", f"RESTORE {backup.replace('TABLE t', 'TABLE n')}", "converted values")
         self.restore(f"TABLE t FROM BACKUP '{self.backups}/later'")
         self.assertEqual(self.sql("SELECT a, b, count(*) FROM t GROUP BY 1, 2"), [("A", "B", 20)])
 

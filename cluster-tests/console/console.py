@@ -304,6 +304,24 @@ class Standalone(Journey, Console):
                          r'^RESTORE TABLE "defaultdb"."<b>" FROM CHECKPOINT \d+ DRY RUN;')
         shoot("kept")
 
+    def test_the_dry_runs_of_the_tables_page_work_for_each_kind_of_object(self):
+        objects = [("TABLE", '"a.""b"', "(n int)"), ("VIEW", "gone", "AS SELECT 1"),
+                   ("MATERIALIZED VIEW", "gone_hours",
+                    "AS SELECT time_bucket('1h', time), count(*) FROM timed GROUP BY 1")]
+        self.sql("CREATE TABLE timed (time timestamptz PRIMARY KEY)")
+        self.addCleanup(self.sql, "DROP TABLE timed")
+        for kind, quoted, rest in objects:
+            for text in f"CREATE {kind} {quoted} {rest}", "CHECKPOINT", f"DROP {kind} {quoted}":
+                self.sql(text)
+        for text in ("CREATE DATABASE lost", "CREATE TABLE lost.t (n int)", "CHECKPOINT",
+                     "DROP DATABASE lost CASCADE"):
+            self.sql(text)
+        go_to("Tables")
+        page.click("#kept-show", "Show")
+        page.find("#kept td", "lost.*")
+        self.assertEqual([self.sql(text)[0][0] for text in page.texts("#kept pre")[:4]],
+                         ["t", "gone_hours", "gone", 'a."b'])
+
     def test_the_tables_page_shows_sizes_and_definitions_and_leads_to_the_chart(self):
         go_to("Tables")
         page.click("#databases .expander", "cpu")

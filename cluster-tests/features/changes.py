@@ -6,7 +6,7 @@ import random
 
 import clients
 from model import ALWAYS, DAY, DAYS, NEVER, ORIGIN, Row, floor, new_id, timestamp
-from run import OFFSET
+from run import OFFSET, index_of
 from step import JOBS, SLOT, SLOTS_PER_DAY, Step, step
 
 SITES = ["north", "south"]
@@ -399,6 +399,7 @@ class Race(Step):
             other.sql("BEGIN")
             run.take(other.sql(f"DELETE FROM {self.table}{self.delete.where.clause()}"))
             self.update.play(run)
+            run.midways[len(run.journal)] = index_of(run.ask("SELECT pg_current_wal_lsn()::text"))
             reply = run.take(other.sql("COMMIT"), may_fail=True)
         finally:
             other.close()

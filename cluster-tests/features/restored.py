@@ -14,6 +14,7 @@ class Outcome:
     added: list = dataclasses.field(default_factory=list)  # the stored rows that come back
     differing: int = 0  # live rows that have the key of an old row, and other values
     doubtful: int = 0  # rows of a table without a key that may be versions of each other
+    doubled: int = 0  # added rows of which the live table has another version
     new_columns: list = dataclasses.field(default_factory=list)
 
 
@@ -91,6 +92,8 @@ def add_rows(outcome):
         outcome.doubtful = (
             sum(row.key[part] in keys for row in outcome.added) if table.kind.is_by_time
             else unmatched.total() * bool(outcome.added))
+    others = {row.id: content(row) for row in table.rows}
+    outcome.doubled = sum(others.get(row.id, content(row)) != content(row) for row in outcome.added)
     table.rows = table.rows + outcome.added
 
 

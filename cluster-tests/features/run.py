@@ -57,6 +57,7 @@ class Run:
         self.script, self.name, self.cluster = script, name, script.servers.cluster
         self.db, self.before = Database(), Database()
         self.journal = []
+        self.midways = {}  # by the position of a Race: the log index between its two commits
         self.saved = {}  # by label: the clause of RESTORE, and the position in the journal
         self.features = collections.defaultdict(set)  # by the lineage of a table
         self.clients = [Client(self.cluster, node, name, script.sent)

@@ -121,6 +121,9 @@ class Restore(Step):
         if found := re.search(r"from checkpoint (\d+)", " ".join(reply.notices)):
             position = position if self.label else max(
                 i for i, entry in enumerate(run.journal) if entry.index < int(found[1]))
+            if not self.label and position in run.midways and (
+                    int(found[1]) >= run.midways[position] or "of its own" in reply.error):
+                raise Astray("the model has no state between the two commits of a Race")
         if position is not None:
             Judge(run, self, reply, position).judge()
         elif not reply.error.startswith(NO_CHECKPOINT):
@@ -263,6 +266,8 @@ class Judge:
                 outcome.table.lineage = restored.new_id()
         if not outcome:
             run.fail("no refusal", f"the columns of {name} are ambiguous", *facts)
+        if outcome.doubled:
+            run.fail("doubled rows", f"{outcome.doubled} of {name}", *facts)
         table = run.db.tables[name] = outcome.table
         if run.db.levels and not live and table.kind.is_by_time and not (
                 table.history or table.has_own_keep):
@@ -281,17 +286,8 @@ class Judge:
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
         self.explain_warnings(name, live, outcome, taken)
-        if outcome.added and ("since Update" in facts or self.has_update(source)):
-            run.told([name], f"up to {len(outcome.added)} restored rows are old versions")
         if not self.statement.label and not self.statement.new:
             self.judge_choice(name, source, table, facts)
-
-    def has_update(self, source):
-        """Also one that has assigned the present values."""
-        steps = ((entry.before, getattr(entry.step, "update", entry.step))
-                 for entry in self.run.journal[self.position:])
-        return any(isinstance(step, Update) and db.tables[step.table].lineage == source.lineage
-                   for db, step in steps)
 
     def check_later_rows(self, name, source):
         """After a shorter retention, RESTORE also reads the later checkpoints."""
@@ -313,7 +309,7 @@ class Judge:
         if outcome.differing and not run.told([name], rf"\b{outcome.differing}\b.*\bAS\b"):
             run.report("differing rows are not reported", f"{outcome.differing} of {name}", *facts)
         if outcome.doubtful and not run.told([name], rf"\b{outcome.doubtful}\b"):
-            run.report("doubled rows are not reported", f"{outcome.doubtful} of {name}", *facts)
+            run.report("doubtful rows are not reported", f"{outcome.doubtful} of {name}", *facts)
 
     def explain_warnings(self, name, live, outcome, taken):
         run, table = self.run, outcome.table

@@ -88,11 +88,17 @@ class Restore:
                    for index, _, causes, relations, _
                    in run.succeed(run.own, "SHOW CHECKPOINTS").rows)
 
+    def could_double(self, run):
+        """Only a restore point is followed by updates, and a small one keeps no checkpoint."""
+        others = f"TABLE {self.table} EXCEPT ALL TABLE rules.kept"
+        return run.kept[1] and self.table not in run.lost and all(
+            run.oracle.connection.execute(query).rowcount for query in (self.missing(), others))
+
     def send(self, run):
         """Returns the number of restored rows, or None for the refusal after an update."""
         text = f"RESTORE TABLE {self.table}{run.kept[1]}"
         answer = answers.ask(run.own, text)
-        if answer.error == "55000" and self.precedes_update(run) and (
+        if answer.error == "55000" and (self.precedes_update(run) or self.could_double(run)) and (
                 not self.key or "rows twice" in answer.message):
             return None
         if answer.error:

@@ -108,11 +108,10 @@ function splitRelation(text, databases) {
   return { database, name: text.slice(database.length + 1) };
 }
 
-function dryRuns({ id, cause, relations }, databases) {
+function dryRuns({ id, relations }, databases) {
   const changed = (relations ?? '').split(/, (?=[^,]*\.)/).filter(Boolean).map(text => splitRelation(text, databases));
-  const kind = cause === 'recompute' ? 'MATERIALIZED VIEW' : 'TABLE';
   const objects = changed.length === 1 && changed[0].name !== '*'
-    ? [`${kind} ${quoteName(changed[0].database)}.${quoteName(changed[0].name)}`]
+    ? [`TABLE ${quoteName(changed[0].database)}.${quoteName(changed[0].name)}`]
     : [...new Set(changed.map(each => `DATABASE ${quoteName(each.database)}`))];
   return (objects.length > 0 ? objects : ['TABLE name']).map(object => `RESTORE ${object} FROM CHECKPOINT ${id} DRY RUN;`).join('\n');
 }

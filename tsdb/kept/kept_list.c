@@ -14,6 +14,8 @@ enum {
     FORMAT_1 = 1,
     FORMAT_2 = 2,
     CRC_SIZE = 4,
+    FLAG_GAP = 1,
+    FLAG_DENIED = 2,
     RECURRING_COUNT = 4, /* more checkpoints with the same causes come from a recurring job */
 };
 
@@ -35,6 +37,9 @@ const char *kept_kind_text(enum kept_kind kind)
         [KEPT_LATER_ROWS] = "rows after a shorter retention",
         [KEPT_SMALL_CHANGE] = "small change",
         [KEPT_IMPORT] = "import",
+        [KEPT_EDITED] = "edited",
+        [KEPT_MOVED] = "moved",
+        [KEPT_RENAMED] = "renamed",
     };
     CHECK(kind < KEPT_KIND_COUNT);
     return texts[kind];
@@ -79,6 +84,7 @@ void kept_causes_add(struct kept_causes *all, const struct kept_cause *cause)
         struct kept_cause sum = *cause;
         sum.row_count += like->row_count;
         sum.has_gap |= like->has_gap;
+        sum.was_denied |= like->was_denied;
         *like = sum;
     } else if (all->count == KEPT_CAUSES_MAX) {
         replace_smallest(all, cause);
@@ -115,6 +121,7 @@ void kept_list_deinit(struct kept_list *l)
         kept_causes_deinit(&l->items[i].causes);
     }
     kept_causes_deinit(&l->uncovered);
+    kept_causes_deinit(&l->traces);
     mem_free(l->items);
     *l = (struct kept_list){0};
 }
@@ -151,23 +158,56 @@ struct kept_checkpoint *kept_list_put(struct kept_list *l, uint64_t index, uint6
     return &l->items[at];
 }
 
+static void put_last(struct kept_causes *all, const struct kept_cause *c)
+{
+    struct kept_cause *like = kept_causes_find(all, c);
+    if (like == NULL) {
+        kept_causes_add(all, c);
+    } else if (like->index < c->index) {
+        *like = *c;
+    }
+}
+
+/* Takes the oldest of the most frequent kind, so that routine updates displace no rename. */
+static void fold_trace(struct kept_causes *all)
+{
+    size_t counts[KEPT_KIND_COUNT] = {0};
+    struct kept_cause *oldest[KEPT_KIND_COUNT] = {0};
+    enum kept_kind kind = KEPT_EDITED;
+    for (struct kept_cause *c = all->items; c < all->items + all->count; c++) {
+        if (c->relation_id != 0 || c->name[0] != '\0' || c->database[0] != '\0') {
+            kind = ++counts[c->kind] > counts[kind] ? c->kind : kind;
+            if (oldest[c->kind] == NULL || c->index < oldest[c->kind]->index) {
+                oldest[c->kind] = c;
+            }
+        }
+    }
+    CHECK(oldest[kind] != NULL);
+    const struct kept_cause rest = {
+        .kind = kind, .index = oldest[kind]->index, .time_us = oldest[kind]->time_us};
+    *oldest[kind] = all->items[--all->count];
+    put_last(all, &rest);
+}
+
 bool kept_list_note(struct kept_list *l, const struct kept_cause *cause)
 {
-    if (l->count == 0 || cause->index <= l->items[0].index || cause->database[0] == '\0') {
-        return false;
-    }
     struct kept_cause c = *cause;
     c.is_uncovered = false;
-    struct kept_cause *like = kept_causes_find(&l->uncovered, &c);
-    if (like == NULL && l->uncovered.count >= KEPT_CAUSES_MAX - 1) {
+    if (c.kind >= KEPT_EDITED) {
+        c.user[0] = '\0';
+        put_last(&l->traces, &c);
+        while (l->traces.count == KEPT_CAUSES_MAX) {
+            fold_trace(&l->traces);
+        }
+        return true;
+    }
+    if (l->count == 0 || c.index <= l->items[0].index || c.database[0] == '\0') {
+        return false;
+    }
+    if (l->uncovered.count >= KEPT_CAUSES_MAX - 1 && kept_causes_find(&l->uncovered, &c) == NULL) {
         c = (struct kept_cause){.kind = KEPT_SMALL_CHANGE, .index = c.index, .time_us = c.time_us};
-        like = kept_causes_find(&l->uncovered, &c);
     }
-    if (like == NULL) {
-        kept_causes_add(&l->uncovered, &c);
-    } else if (like->index < c.index) {
-        *like = c;
-    }
+    put_last(&l->uncovered, &c);
     return true;
 }
 
@@ -251,10 +291,11 @@ uint64_t *kept_list_rank(const struct kept_list *l)
 
 /* --- encoding --- */
 
-static void encode_cause(const struct kept_cause *c, struct buf *out)
+static void encode_cause(const struct kept_cause *c, uint8_t format, struct buf *out)
 {
     buf_put_u8(out, (uint8_t)c->kind);
-    buf_put_u8(out, c->has_gap ? 1 : 0);
+    buf_put_u8(out, (uint8_t)((c->has_gap ? FLAG_GAP : 0) |
+                              (c->was_denied && format == FORMAT_2 ? FLAG_DENIED : 0)));
     buf_put_varint(out, c->index);
     buf_put_varint(out, c->time_us);
     buf_put_varint(out, c->relation_id);
@@ -268,7 +309,7 @@ static void encode_causes(const struct kept_causes *all, uint8_t format, struct 
 {
     buf_put_varint(out, all->count);
     for (size_t i = 0; i < all->count; i++) {
-        encode_cause(&all->items[i], out);
+        encode_cause(&all->items[i], format, out);
         if (format == FORMAT_2) {
             buf_put_str(out, all->items[i].user);
         }
@@ -282,6 +323,7 @@ void kept_list_encode(const struct kept_list *l, uint32_t cluster_version, struc
     buf_put_u8(out, format);
     if (format == FORMAT_2) {
         encode_causes(&l->uncovered, format, out);
+        encode_causes(&l->traces, format, out);
     }
     for (size_t i = 0; i < l->count; i++) {
         const struct kept_checkpoint *k = &l->items[i];
@@ -297,11 +339,14 @@ void kept_list_encode(const struct kept_list *l, uint32_t cluster_version, struc
 static void decode_cause(struct cursor *in, uint8_t format, struct kept_causes *all)
 {
     uint8_t kind = cursor_u8(in);
+    uint8_t flags = cursor_u8(in);
     if (kind >= KEPT_KIND_COUNT) {
         in->bad = true;
         return;
     }
-    struct kept_cause c = {.kind = (enum kept_kind)kind, .has_gap = cursor_u8(in) != 0};
+    struct kept_cause c = {.kind = (enum kept_kind)kind,
+                           .has_gap = (flags & FLAG_GAP) != 0,
+                           .was_denied = (flags & FLAG_DENIED) != 0};
     c.index = cursor_varint(in);
     c.time_us = cursor_varint(in);
     c.relation_id = cursor_varint(in);
@@ -334,6 +379,7 @@ bool kept_list_decode(struct bytes encoded, struct kept_list *out)
     in.bad = bytes_get_u32(encoded.data + size) != crc32c(0, encoded.data, size);
     if (format == FORMAT_2) {
         decode_causes(&in, format, &out->uncovered);
+        decode_causes(&in, format, &out->traces);
     }
     for (uint64_t index_before = 0; in.size > 0 && !in.bad;) {
         uint64_t index = cursor_varint(&in);

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The checkpoints that one node keeps for RESTORE, and why (decision 61). It is not replicated.
  *
- *   encoded:     format u8 | uncovered causes | checkpoint ... | crc32c u32   by ascending index
- *   checkpoint:  index, time_us, age_ms, size: varints | causes
+ *   encoded:     format u8 | uncovered causes | traces | checkpoint ... | crc32c u32
+ *   checkpoint:  index, time_us, age_ms, size: varints | causes   by ascending index
  *   causes:      count varint | cause ...
- *   cause:       kind u8 | has_gap u8 | index, time_us, relation_id, row_count, retention_ms:
+ *   cause:       kind u8 | flags u8 | index, time_us, relation_id, row_count, retention_ms:
  *                varints | database str | name str | user str
+ *   flags:       1 has_gap, 2 was_denied
  *
- * Format 1, below cluster version 6, has no uncovered causes and no users.
+ * Format 1, below cluster version 6, has no uncovered causes, traces, users or flag 2.
  *
  * A zeroed struct is empty. One thread. */
 #ifndef TIDEMARK_TSDB_KEPT_KEPT_LIST_H
@@ -36,6 +37,10 @@ enum kept_kind {
     KEPT_LATER_ROWS,    /* has rows that arrived after a KEPT_RETENTION */
     KEPT_SMALL_CHANGE,
     KEPT_IMPORT, /* names a table, or only a database; cluster version 6 */
+    /* The other kinds are traces, which keep no checkpoint. Their 'relation_id' is a lineage. */
+    KEPT_EDITED,  /* rows got other values */
+    KEPT_MOVED,   /* rows got another key, series or time */
+    KEPT_RENAMED, /* 'name' is a former one of a table, or of the field with that origin */
     KEPT_KIND_COUNT
 };
 
@@ -43,6 +48,7 @@ enum kept_kind {
 struct kept_cause {
     enum kept_kind kind;
     bool has_gap;          /* the relation got rows between the checkpoint and the change */
+    bool was_denied;       /* it got no checkpoint of its own; only its leader knows that */
     uint64_t index;        /* log index of the last such change */
     uint64_t time_us;      /* its commit time */
     uint64_t relation_id;  /* see table_relation_id(); 0: none */
@@ -75,6 +81,9 @@ struct kept_list {
     /* For each kind and relation, the last change that has no kept checkpoint. One without a
      * database stands for all that did not fit. */
     struct kept_causes uncovered;
+    /* The last trace of each kind, lineage and name. They outlive the checkpoints, as backups do.
+     * Lineage 0 stands for those that did not fit. */
+    struct kept_causes traces;
 };
 
 const char *kept_kind_text(enum kept_kind kind);
@@ -93,7 +102,8 @@ void kept_list_deinit(struct kept_list *l);
 struct kept_checkpoint *kept_list_find(const struct kept_list *l, uint64_t index); /* or NULL */
 /* Finds or adds a checkpoint. The result is valid until the list changes. */
 struct kept_checkpoint *kept_list_put(struct kept_list *l, uint64_t index, uint64_t time_us);
-/* Records a change without a kept checkpoint. False: no checkpoint precedes it, so it is ignored. */
+/* Records a trace, or a change without a kept checkpoint. False: no checkpoint precedes the change,
+ * so it is ignored. */
 bool kept_list_note(struct kept_list *l, const struct kept_cause *cause);
 /* The causes of 'k' become uncovered. */
 void kept_list_remove(struct kept_list *l, struct kept_checkpoint *k);

@@ -24,7 +24,8 @@ enum {
 struct search {
     const struct version *before;
     const struct catalog *after;
-    uint64_t index; /* of the command; 0: it is not proposed yet */
+    const struct version *applied; /* has that catalog; NULL: the command is not proposed yet */
+    uint64_t index;                /* of the command; 0: it is not proposed yet */
     uint64_t checkpoint_index;
     uint64_t time_us;
     size_t estimate_count;
@@ -100,6 +101,7 @@ static void add(struct search *s, enum kept_kind kind, const struct table *t, ui
     const struct kept_cause *like = kept_causes_find(s->out, &c);
     bool is_known = like != NULL && like->index == s->index && kind != KEPT_DROP_DATABASE;
     c.has_gap = s->index > s->checkpoint_index + 1 && !is_known && !c.is_uncovered &&
+                !(kind == KEPT_DROP_DATABASE && table_is_rollup(t)) &&
                 kept_rows_are_newer(s->before, t, s->index);
     kept_causes_add(s->out, &c);
 }
@@ -163,6 +165,19 @@ static bool has_shorter_retention(const struct table *t, const struct table *now
                                       now->retention_start_ms < t->retention_start_ms);
 }
 
+/* The checkpoint of a rewrite of nothing would hide the truncation before it. */
+static bool has_copied_rows(const struct search *s, const struct table *t, const struct table *now)
+{
+    const struct version *v = s->applied;
+    if (v == NULL || series_set_total(t->series) == 0) {
+        return series_set_total(t->series) > 0;
+    }
+    return series_set_total(now->series) > 0 &&
+           (table_has_history(now) || kept_rows_in_memory(v, now) > 0 ||
+            kept_rows_are_newer(v, now, s->index + 1) ||
+            kept_rows_in_parts(v, now, INT64_MIN, INT64_MAX) > 0);
+}
+
 static void compare_table(struct search *s, const struct table *t)
 {
     const struct table *now = catalog_relation(s->after, table_relation_id(t));
@@ -184,7 +199,7 @@ static void compare_table(struct search *s, const struct table *t)
     }
     if (table_is_base_table(t) && has_lost_field(t, now)) {
         add_whole(s, KEPT_DROP_COLUMN, t);
-    } else if (table_is_base_table(t) && now->id != t->id && series_set_total(t->series) > 0) {
+    } else if (table_is_base_table(t) && now->id != t->id && has_copied_rows(s, t, now)) {
         add_whole(s, KEPT_REWRITE, t);
     } else if (table_is_history(t) && has_lost_measure(s, t, now)) {
         add_whole(s, KEPT_DROP_HISTORY, t);
@@ -427,12 +442,12 @@ static struct version *pin_for(struct tsdb *db, enum command_kind kind)
     if (!may_lose || tsdb_cluster_version(db) < CLUSTER_VERSION_5) {
         return NULL;
     }
-    struct version *v = versions_pin(&db->versions);
-    if (settings_value(v->settings, SETTING_KEY_CHECKPOINT_KEEP) == 0) {
-        version_unpin(v);
-        return NULL;
-    }
-    return v;
+    return versions_pin(&db->versions);
+}
+
+static bool keeps_checkpoints(const struct version *v)
+{
+    return settings_value(v->settings, SETTING_KEY_CHECKPOINT_KEEP) != 0;
 }
 
 /* The caller owns the result. */
@@ -458,10 +473,12 @@ static struct catalog *predict_catalog(struct catalog *before, const struct comm
 void kept_search_predict(struct tsdb *db, const struct command *command, struct kept_causes *out)
 {
     struct version *before = pin_for(db, command->kind);
-    if (before != NULL) {
+    if (before != NULL && keeps_checkpoints(before)) {
         struct catalog *after = predict_catalog(before->catalog, command);
         search_command(&(struct search){.before = before, .after = after, .out = out}, command);
         catalog_unref(after);
+    }
+    if (before != NULL) {
         version_unpin(before);
     }
 }
@@ -483,8 +500,14 @@ void kept_search_end(struct tsdb *db, struct version *before, const struct comma
         return;
     }
     if (has_succeeded) {
+        kept_traces_find(&(struct trace_search){before->catalog, db->versions.current->catalog,
+                                                index, tsdb_commit_time_us(db), db->kept_causes},
+                         command);
+    }
+    if (has_succeeded && keeps_checkpoints(before)) {
         search_command(&(struct search){.before = before,
                                         .after = db->versions.current->catalog,
+                                        .applied = db->versions.current,
                                         .index = index,
                                         .checkpoint_index = db_last_checkpoint(db),
                                         .time_us = tsdb_commit_time_us(db),

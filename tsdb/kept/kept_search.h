@@ -3,13 +3,14 @@
  *
  * The leader asks before it proposes a command, to log a checkpoint first. Every node asks again
  * when the command has succeeded, to keep its last checkpoint. The answers change no replicated
- * state. There are none below cluster version 5, or while ts.checkpoint.keep is 0. */
+ * state. There are none below cluster version 5, and only traces while ts.checkpoint.keep is 0. */
 #ifndef TIDEMARK_TSDB_KEPT_KEPT_SEARCH_H
 #define TIDEMARK_TSDB_KEPT_KEPT_SEARCH_H
 
 #include "proto/command.h"
 #include "tsdb/kept/kept_list.h"
 
+struct catalog;
 struct tsdb;
 struct version;
 
@@ -26,5 +27,17 @@ void kept_search_collect(struct tsdb *db, struct kept_causes *out);
 struct version *kept_search_begin(struct tsdb *db, const struct command *command);
 void kept_search_end(struct tsdb *db, struct version *before, const struct command *command,
                      uint64_t index, bool has_succeeded);
+
+/* --- kept_traces.c: what makes a live row or name another version of an old one --- */
+
+struct trace_search {
+    const struct catalog *before;
+    const struct catalog *after;
+    uint64_t index;
+    uint64_t time_us;
+    struct kept_causes *out; /* gets the traces as uncovered causes */
+};
+
+void kept_traces_find(const struct trace_search *s, const struct command *command);
 
 #endif

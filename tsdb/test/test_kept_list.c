@@ -94,3 +94,26 @@ TEST(kept_list, uncovered_changes_that_do_not_fit_leave_a_mark)
     EXPECT_UINT(l.uncovered.items[KEPT_CAUSES_MAX - 1].index, 2000);
     kept_list_deinit(&l);
 }
+
+TEST(kept_list, traces_need_no_checkpoint_and_the_most_frequent_kind_gives_way)
+{
+    struct kept_list l = {0};
+    struct buf file = {0};
+    const struct kept_cause rename = {
+        .kind = KEPT_RENAMED, .index = 1, .relation_id = 1, .name = "a"};
+    EXPECT(kept_list_note(&l, &rename));
+    for (uint64_t id = 2; id <= 2000; id++) {
+        EXPECT(kept_list_note(
+            &l, &(struct kept_cause){.kind = KEPT_MOVED, .index = id, .relation_id = id}));
+    }
+    kept_list_encode(&l, CLUSTER_VERSION_6, &file);
+    kept_list_deinit(&l);
+    REQUIRE(kept_list_decode(buf_bytes(&file), &l));
+    EXPECT(kept_causes_find(&l.traces, &rename) != NULL);
+    const struct kept_cause *rest =
+        kept_causes_find(&l.traces, &(struct kept_cause){.kind = KEPT_MOVED});
+    REQUIRE(rest != NULL);
+    EXPECT_UINT(rest->index, 2000 - (l.traces.count - 2));
+    kept_list_deinit(&l);
+    buf_deinit(&file);
+}

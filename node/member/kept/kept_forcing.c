@@ -81,8 +81,13 @@ static bool force(struct member *m, enum command_kind kind, const struct kept_ca
     struct kept_forcing *f = &m->kept->forcing;
     uint64_t hash = hash_of(causes->items[0]);
     bool may_repeat = kind == COMMAND_TRANSACTION || kind == COMMAND_EXPIRE;
-    if ((may_repeat && is_repeated(m, hash)) ||
-        !take_allowance(&f->rested_ms[allowance_of(causes)], m->now_ms)) {
+    if (is_at_checkpoint(m) || (may_repeat && is_repeated(m, hash))) {
+        f->is_denying = false;
+        return false;
+    }
+    f->is_denying =
+        !may_force(m) || !take_allowance(&f->rested_ms[allowance_of(causes)], m->now_ms);
+    if (f->is_denying) {
         return false;
     }
     f->attempts[f->count++ % KEPT_ATTEMPTS_MAX] = (struct kept_attempt){
@@ -113,8 +118,7 @@ bool member_kept_precede(struct member *m, const struct command *command, struct
 {
     struct kept_causes causes = {0};
     kept_search_predict(m->db, command, &causes);
-    bool is_forced = causes.count > 0 && may_force(m) && !is_at_checkpoint(m) &&
-                     force(m, command->kind, &causes);
+    bool is_forced = causes.count > 0 && force(m, command->kind, &causes);
     kept_causes_deinit(&causes);
     return is_forced && replace_outdated(m, *command, r);
 }

@@ -25,7 +25,8 @@ struct kept_attempt {
 struct kept_forcing {
     uint64_t rested_ms[KEPT_ALLOWANCE_COUNT]; /* when the whole allowance is back */
     struct kept_attempt attempts[KEPT_ATTEMPTS_MAX];
-    size_t count; /* checkpoints forced so far */
+    size_t count;    /* checkpoints forced so far */
+    bool is_denying; /* the last change that needed a checkpoint has got none */
 };
 
 struct kept_space {

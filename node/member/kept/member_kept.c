@@ -270,8 +270,8 @@ static bool is_small_change_due(const struct member *m)
            (l->count == 0 || l->items[l->count - 1].age_ms >= SMALL_EVERY_MS);
 }
 
-/* The log names no user, so only the node that has proposed the entry knows it. */
-static void name_user(const struct member *m, struct kept_cause *c)
+/* The log names no user and no denial, so only the node that has proposed the entry knows them. */
+static void add_leader_facts(const struct member *m, struct kept_cause *c)
 {
     const struct proposal *p = m->proposer.first;
     while (p != NULL && p->index < c->index) {
@@ -280,6 +280,7 @@ static void name_user(const struct member *m, struct kept_cause *c)
     if (p == NULL || p->index != c->index || p->term != m->apply.term || p->count == 0) {
         return;
     }
+    c->was_denied = m->kept->forcing.is_denying && (c->has_gap || c->is_uncovered);
     for (size_t i = 0; i < p->count; i++) {
         if (p->requests[i] == NULL || p->requests[i]->actor.user != p->requests[0]->actor.user) {
             return;
@@ -301,7 +302,7 @@ void member_kept_applied(struct member *m, struct kept_causes *causes)
         if (c->kind == KEPT_SMALL_CHANGE && !is_small_change_due(m)) {
             continue;
         }
-        name_user(m, c);
+        add_leader_facts(m, c);
         if (c->is_uncovered) {
             m->kept->is_changed |= kept_list_note(&m->kept->list, c);
             continue;

@@ -141,7 +141,8 @@ void sql_editor_end_requests(struct sql_row_editor *r, struct requests *q)
         buf_reset(&new);
     }
     if (row_count > 0 && r->changes_rows) {
-        x->transaction->statement->moves_rows = r->edit.assigned.count > 0;
+        x->transaction->statement->moves_rows =
+            q == &r->updated ? r->has_changed_key : r->edit.assigned.count > 0;
         (void)sql_transaction_change_rows(x->transaction, x->context, r->table, row_count, &old,
                                           &new);
         x->transaction->statement->moves_rows = false;
@@ -289,6 +290,39 @@ static const struct bytes *set_tags(struct sql_row_editor *r, const struct write
     return &s->tags;
 }
 
+/* Whether the row gets another primary key or, if the table has none, another unique key. */
+static bool changes_key(const struct sql_row_editor *r, const struct change *k,
+                        const struct found_row *found)
+{
+    const struct table *t = r->table;
+    bool changes_any = false;
+    for (size_t i = 0; i < t->declared.constraint_count; i++) {
+        const struct constraint *key = &t->declared.constraints[i];
+        if (!constraint_identifies_rows(key)) {
+            continue;
+        }
+        const struct key_fields all = key_fields_of(t, key);
+        struct key_fields assigned = {0};
+        for (size_t j = 0; j < all.count; j++) {
+            if (r->assigned[all.indexes[j].in_storage]) {
+                assigned.indexes[assigned.count++] = all.indexes[j];
+            }
+        }
+        struct buf old = {0};
+        struct buf new = {0};
+        bool changes = key_of_found(t, found, &assigned, &old) !=
+                           key_of_written(k->after, k->row, &assigned, &new) ||
+                       !bytes_equal(buf_bytes(&old), buf_bytes(&new));
+        buf_deinit(&old);
+        buf_deinit(&new);
+        if (key->kind == CONSTRAINT_PRIMARY_KEY) {
+            return changes;
+        }
+        changes_any |= changes;
+    }
+    return changes_any;
+}
+
 /* Buffers the change of one stored row. A second update step would hide the new rows that the first
  * has for the same series and time. So rows that do not fit in one step become a removal and a
  * write. */
@@ -305,6 +339,7 @@ void sql_editor_add_change(struct sql_row_editor *r, const struct change *k,
     if (keeps_series ? r->sets_tags : k->after != NULL && sql_has_series_tags(r->table)) {
         tags = set_tags(r, write_batch_series(k->after, k->row));
     }
+    r->has_changed_key = r->has_changed_key || (stays && changes_key(r, k, found));
     /* Only series tags change, so no row step records this series. */
     if (stays && !r->changes_rows) {
         sql_part_note_series(r->execution->transaction, r->table,

@@ -39,12 +39,13 @@ struct sql_row_editor {
     const struct table *table;
     bool collects;
     bool may_move;
-    bool may_skip;     /* a given row may be skipped, so row rules must wait for its lookup */
-    bool sets_tags;    /* the statement assigns non-key tags, which belong to a whole series */
-    bool changes_rows; /* the statement changes rows, and not only series tags */
-    bool keys_only;    /* the rest of a very large removal leaves out the values that can be null */
-    bool *assigned;    /* for each stored index: the statement assigns the field */
-    bool *is_needed;   /* for each stored index: the field is NOT NULL or part of a constraint */
+    bool may_skip;        /* a given row may be skipped, so row rules must wait for its lookup */
+    bool sets_tags;       /* the statement assigns non-key tags, which belong to a whole series */
+    bool changes_rows;    /* the statement changes rows, and not only series tags */
+    bool has_changed_key; /* of a row that has stayed in its place; see row_change_mark_move() */
+    bool keys_only;  /* the rest of a very large removal leaves out the values that can be null */
+    bool *assigned;  /* for each stored index: the statement assigns the field */
+    bool *is_needed; /* for each stored index: the field is NOT NULL or part of a constraint */
     struct side before;
     struct side after;
     uint64_t count;

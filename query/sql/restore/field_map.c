@@ -112,6 +112,9 @@ static bool is_converted(const struct field_map *m, struct table_field old, stru
 static bool has_kept_values(const struct field_map *m, struct table_field old,
                             struct table_field live)
 {
+    if (!live.is_tag && live.place == 0) {
+        return true; /* its revival is a merge mark (restore_doubts.c) */
+    }
     uint64_t revival = live.declared->lineage.revival;
     if (are_kin(m, old, live) || revival != 0) {
         return revival == old.declared->lineage.revival;

@@ -13,7 +13,6 @@ enum { TOLD_MAX = 20, NAMES_SIZE = 120 };
 struct account {
     struct restorer *r;
     const struct kept_checkpoint *chosen;
-    struct sql_list lists;       /* struct kept_list; the first is that of this node */
     const struct table *dropped; /* the old relation that is meant, if it is gone; or NULL */
 };
 
@@ -37,8 +36,8 @@ bool restore_was_empty(const struct kept_cause *cause)
 /* 'checkpoint' is 0 for an uncovered change. */
 static const char *user_of(const struct account *a, const struct kept_cause *c, uint64_t checkpoint)
 {
-    for (uint32_t i = 0; i < a->lists.count; i++) {
-        const struct kept_list *l = a->lists.items[i];
+    for (uint32_t i = 0; i < a->r->lists.count; i++) {
+        const struct kept_list *l = a->r->lists.items[i];
         const struct kept_checkpoint *k = kept_list_find(l, checkpoint);
         const struct kept_cause *like = kept_causes_find(k != NULL ? &k->causes : &l->uncovered, c);
         if (like != NULL && like->index == c->index && like->user[0] != '\0') {
@@ -153,11 +152,7 @@ static void collect_uncovered(const struct account *a, const struct kept_causes 
 
 static const char *consequence_of(enum kept_kind kind)
 {
-    if (kind == KEPT_UPDATE) {
-        return "RESTORE changes no live row, and adds the old version of one with a new key or "
-               "time; AS shows the old values";
-    }
-    return kind == KEPT_IMPORT
+    return kind == KEPT_UPDATE || kind == KEPT_IMPORT
                ? "RESTORE changes no live row; with AS it shows the values of the checkpoint"
                : "The rows that it has removed come back too if the checkpoint has them, and newer "
                  "ones stay lost";
@@ -166,8 +161,8 @@ static const char *consequence_of(enum kept_kind kind)
 static void warn_of_uncovered(const struct account *a)
 {
     struct kept_causes later = {0};
-    for (uint32_t i = 0; i < a->lists.count; i++) {
-        collect_uncovered(a, &((const struct kept_list *)a->lists.items[i])->uncovered, &later);
+    for (uint32_t i = 0; i < a->r->lists.count; i++) {
+        collect_uncovered(a, &((const struct kept_list *)a->r->lists.items[i])->uncovered, &later);
     }
     size_t count = 0;
     for (size_t i = 0; i < later.count && count < TOLD_MAX; i++) {
@@ -209,6 +204,34 @@ static bool check_last_name(const struct account *a)
         }
     }
     return true;
+}
+
+/* Whether the change has removed rows that no checkpoint has. Small deletes never get one. */
+static bool is_beyond_undoing(const struct account *a, const struct kept_cause *c)
+{
+    const struct table *t = catalog_relation(a->r->source.catalog, c->relation_id);
+    bool removes = c->kind == KEPT_DROP || c->kind == KEPT_DROP_DATABASE ||
+                   c->kind == KEPT_TRUNCATE || (c->kind == KEPT_DELETE && c->has_gap);
+    return c->was_denied && removes && c->index > a->chosen->index && concerns(a, c) &&
+           (t == NULL || !table_is_view(t));
+}
+
+static void check_denials(const struct account *a, const struct kept_causes *all)
+{
+    struct sql_context *c = a->r->x->context;
+    for (size_t i = 0; i < all->count && !sql_failed(c); i++) {
+        if (is_beyond_undoing(a, &all->items[i])) {
+            sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                     "cannot bring back the rows written after %s, because a change got no "
+                     "checkpoint of its own: %s",
+                     restore_time_text(a->r, a->chosen->time_us),
+                     change_text(a, &all->items[i], a->chosen->index));
+            sql_hint(c,
+                     "Use FROM CHECKPOINT %" PRIu64
+                     " or AS for the earlier rows. The others need a backup or the archive.",
+                     a->chosen->index);
+        }
+    }
 }
 
 static void warn_of_later_checkpoints(const struct account *a)
@@ -282,16 +305,19 @@ static void warn_of_earlier_drops(const struct account *a)
 void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *k)
 {
     struct account a = {.r = r, .chosen = k};
-    struct sql_list peers = sql_kept_of_peers(r->x);
-    sql_list_add(r->x->arena, &a.lists, &r->kept);
-    for (uint32_t i = 0; i < peers.count; i++) {
-        sql_list_add(r->x->arena, &a.lists, &((struct sql_kept_peer *)peers.items[i])->list);
-    }
     const struct table *old =
         restore_is_of_database(r) ? NULL : restore_find_named(r, r->source.catalog);
     a.dropped = old != NULL && restore_find_heir(r, old) == NULL ? old : NULL;
     if (r->relation_id == 0 && !restore_is_copy(r) && !check_last_name(&a)) {
         return;
+    }
+    for (uint32_t i = 0; i < r->lists.count && r->tree->as.name == NULL; i++) {
+        const struct kept_list *l = r->lists.items[i];
+        const struct kept_checkpoint *same = kept_list_find(l, k->index);
+        if (same != NULL) {
+            check_denials(&a, &same->causes);
+        }
+        check_denials(&a, &l->uncovered);
     }
     tell_undone(&a);
     warn_of_uncovered(&a);

@@ -96,24 +96,56 @@ static void fail_without_checkpoint(const struct restorer *r)
     sql_hint(c, "Choose one of SHOW CHECKPOINTS with FROM CHECKPOINT id, or use FROM BACKUP.");
 }
 
-/* The other members are asked too, because this node may have missed or released the newest. */
+/* This node may have missed or released a change. */
+bool restore_read_lists(struct restorer *r)
+{
+    if (!sql_kept_list(r->x, &r->kept)) {
+        return false;
+    }
+    struct sql_list peers = sql_kept_of_peers(r->x);
+    sql_list_add(r->x->arena, &r->lists, &r->kept);
+    for (uint32_t i = 0; i < peers.count; i++) {
+        sql_list_add(r->x->arena, &r->lists, &((struct sql_kept_peer *)peers.items[i])->list);
+    }
+    return true;
+}
+
+/* An import that has replaced rows is the last mistake, and only a copy undoes it. */
+static uint64_t prefer_import(struct restorer *r, uint64_t index)
+{
+    const struct kept_checkpoint *k = newest_with(r, &r->kept, 1U << KEPT_IMPORT);
+    if (k == NULL || k->index <= index || r->relation_id == 0 ||
+        !restore_has_replaced_rows(r, k->index)) {
+        return index;
+    }
+    if (!restore_is_copy(r)) {
+        sql_fail(r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "cannot tell which change to undo, because rows of \"%s\" have other values since "
+                 "a later import",
+                 r->tree->name.name);
+        sql_hint(r->x->context,
+                 "Use AS for the values before the import, or FROM CHECKPOINT %" PRIu64
+                 " for the earlier change.",
+                 index);
+    }
+    return k->index;
+}
+
 uint64_t restore_choose_checkpoint(struct restorer *r)
 {
-    struct sql_context *c = r->x->context;
-    if (!sql_kept_list(r->x, &r->kept) || r->tree->checkpoint != 0) {
-        return sql_failed(c) ? 0 : r->tree->checkpoint;
+    if (r->tree->checkpoint != 0) {
+        return r->tree->checkpoint;
     }
-    uint64_t index = choose_in(r, &r->kept);
-    struct sql_list peers = sql_kept_of_peers(r->x);
-    for (uint32_t i = 0; i < peers.count; i++) {
-        uint64_t other = choose_in(r, &((const struct sql_kept_peer *)peers.items[i])->list);
+    uint64_t index = 0;
+    for (uint32_t i = 0; i < r->lists.count; i++) {
+        uint64_t other = choose_in(r, r->lists.items[i]);
         index = other > index && (index == 0 || kept_list_find(&r->kept, other) == NULL) ? other
                                                                                          : index;
     }
     if (index == 0) {
         fail_without_checkpoint(r);
     }
-    return index;
+    return prefer_import(r, index);
 }
 
 void restore_name_other_node(struct restorer *r, uint64_t index)

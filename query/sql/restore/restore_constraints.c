@@ -199,7 +199,7 @@ bool restore_lift_foreign_key(struct restorer *r, const struct restore_item *ite
         declarations_constraint_named(item->old, c->error.violation.constraint);
     const struct restore_item *parent = k != NULL ? restore_item_of(r, k->parent_id) : NULL;
     if (parent == NULL || parent->has_rows_back || parent->is_left_out || restore_is_copy(r)) {
-        sql_hint(c, "Restore the referenced table first, or the whole database.");
+        sql_hint(c, RESTORE_HINT_PARENT);
         return false;
     }
     struct buf text = {0};

@@ -162,7 +162,9 @@ static void list_relation(struct restorer *r, struct sql_list *relations)
     tell_of_names(r);
     const struct sql_named named = {sql_relation_kind_of(t), t, NULL};
     add_once(r->old_arena, relations, t);
-    if (!sql_named_is(r->x->context, named, r->tree->kind) || restore_is_copy(r)) {
+    /* SHOW CHECKPOINTS does not say which of its relations are views. */
+    bool fits = r->tree->kind == SQL_RELATION_TABLE && table_is_view(t);
+    if (!(fits || sql_named_is(r->x->context, named, r->tree->kind)) || restore_is_copy(r)) {
         return;
     }
     export_add_sequences(r->old_arena, t, relations);

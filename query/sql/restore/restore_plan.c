@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tries the definitions of a RESTORE on a private catalog, so that a refusal changes nothing. */
-#include <inttypes.h>
-
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/bucket_map.h"
-#include "sql/restore/row_matcher.h"
+#include "sql/restore/field_map.h"
 #include "sql/statements/keep_clause.h"
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/relation_steps.h"
+#include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
 #include "tsdb/rollup/rollup_copy.h"
@@ -109,138 +108,6 @@ static int64_t first_time_of(const struct restorer *r, const struct field_map *m
     return first > map->live->time_floor ? first : map->live->time_floor;
 }
 
-/* The kinds of the table's changes after the source, as bits. */
-static uint32_t later_kinds(const struct restorer *r, const struct kept_causes *causes,
-                            const struct table *live)
-{
-    uint32_t kinds = 0;
-    for (size_t i = 0; i < causes->count; i++) {
-        const struct kept_cause *cause = &causes->items[i];
-        if (cause->relation_id == table_relation_id(live) &&
-            (r->is_foreign || cause->index > r->source.view->index)) {
-            kinds |= 1U << cause->kind;
-        }
-    }
-    return kinds;
-}
-
-static uint32_t later_kept_kinds(const struct restorer *r, const struct table *live)
-{
-    uint32_t kinds = 0;
-    for (size_t i = 0; i < r->kept.count; i++) {
-        kinds |= later_kinds(r, &r->kept.items[i].causes, live);
-    }
-    return kinds;
-}
-
-/* Whether updates are the only changes since the source, so that a missing row has another key now.
- * A backup may be older than the list of changes. */
-static bool is_only_updated(const struct restorer *r, const struct field_map *map)
-{
-    return r->tree->backup == NULL && restore_records_lineage(r) &&
-           restore_is_same(r, map->old, map->live) &&
-           (later_kept_kinds(r, map->live) | later_kinds(r, &r->kept.uncovered, map->live)) ==
-               1U << KEPT_UPDATE;
-}
-
-static bool is_rewritten_without_lineage(const struct field_map *map)
-{
-    return !map->is_traced && field_map_may_descend(map->old, map->live) &&
-           map->old->id != map->live->id;
-}
-
-/* Whether the rows of an ordinary table that match no old row can be taken for new ones. A
- * successor that lacks the old key, as after CREATE TABLE AS, may have changed copies. */
-static bool can_tell_new_rows(const struct restorer *r, const struct field_map *map)
-{
-    bool is_created_again =
-        restore_find_heir(r, map->old) == NULL && map->live->index_created > r->source.view->index;
-    return !r->is_foreign && r->tree->as.name == NULL &&
-           (map->old->id == map->live->id ||
-            (is_created_again && primary_key_of(map->old) == NULL));
-}
-
-static const char *find_required_field(const struct field_map *map)
-{
-    for (struct stored_index i = {0}; i.in_storage < table_field_count(map->live); i.in_storage++) {
-        struct table_field f = table_field(map->live, i);
-        if (f.not_null && !f.is_tag && !declared_has_default(f.declared) &&
-            field_map_old_column(map, f.place) == FIELD_MISSING) {
-            return f.name;
-        }
-    }
-    return NULL;
-}
-
-/* A column that was dropped and added again before this statement, or NULL. */
-static const char *find_emptied_column(const struct field_map *map, const struct table *before)
-{
-    for (size_t i = 1; i < map->old->column_count; i++) {
-        if (!map->columns[i].is_compared && map->columns[i].place < before->column_count) {
-            return map->live->columns[map->columns[i].place].name;
-        }
-    }
-    return NULL;
-}
-
-/* Compares the rows only if the result can be a refusal or a warning. */
-static void check_rows(struct restorer *r, const struct restore_item *item,
-                       const struct field_map *map, const struct table *before)
-{
-    struct sql_context *c = r->x->context;
-    bool has_key = row_matcher_has_key(map);
-    const char *required = find_required_field(map);
-    const char *emptied = has_key ? NULL : find_emptied_column(map, before);
-    bool is_ordinary = table_has_row_ids(map->live);
-    bool is_updated = (later_kept_kinds(r, map->live) & 1U << KEPT_UPDATE) != 0;
-    bool is_unsure = is_updated || is_rewritten_without_lineage(map) ||
-                     (is_ordinary && !can_tell_new_rows(r, map));
-    /* Without FROM, restore_changes.c has warned of the small updates. */
-    bool may_have_moved =
-        is_updated || ((r->tree->backup != NULL || r->tree->checkpoint != 0) &&
-                       (later_kinds(r, &r->kept.uncovered, map->live) & 1U << KEPT_UPDATE) != 0);
-    bool may_double = may_have_moved || (!has_key && (is_unsure || is_ordinary));
-    struct restore_item trial = *item;
-    if ((required == NULL && emptied == NULL && !may_double && !map->is_stricter) ||
-        !restore_rows(&r->source, &trial, item->old, INT64_MAX)) {
-        return;
-    }
-    if (emptied != NULL && trial.counts.present > 0) {
-        RESTORE_WARN(r,
-                     "%" PRIu64
-                     " present rows of \"%s\" may lack their old values, because column \"%s\" was "
-                     "dropped and added again: use AS with an unused name to see them",
-                     trial.counts.present, item->name, emptied);
-    }
-    if (trial.restored_count == 0) {
-        return;
-    }
-    if (required != NULL) {
-        sql_fail(c, SQLSTATE_NOT_NULL_VIOLATION,
-                 "the old rows of \"%s\" have no value for its column \"%s\"", item->name,
-                 required);
-        sql_hint(c, "Give the column a default, drop its NOT NULL, or use AS.");
-    } else if (trial.counts.updated > 0 || (is_unsure && trial.counts.doubtful > 0)) {
-        sql_fail(
-            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-            "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
-            item->name);
-        sql_hint(c, RESTORE_HINT_AS);
-    } else if (is_updated && is_only_updated(r, map)) {
-        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                 "\"%s\" would have %" PRIu64
-                 " rows twice, because an UPDATE has changed their key, time or tags",
-                 item->name, trial.restored_count);
-        sql_hint(c, RESTORE_HINT_AS);
-    } else if (may_have_moved) {
-        RESTORE_WARN(r,
-                     "\"%s\" was updated after the %s. If that has changed keys, times or tags, up "
-                     "to %" PRIu64
-                     " restored rows are old versions of live rows: use AS to compare them",
-                     item->name, restore_source_noun(r), trial.restored_count);
-    }
-}
-
 /* --- messages --- */
 
 /* KEEP without levels sets a database's default before it commits, so the kept checkpoint may
@@ -278,13 +145,6 @@ static void tell_of_retention(struct restorer *r, const struct restore_item *ite
         RESTORE_NOTICE(r, "the retention of \"%s\" starts at %s", live->name,
                        restore_time_text(r, live->retention_start_ms * 1000));
     }
-}
-
-/* Whether its fields seem to be younger than the table, because a rewrite has recorded no origin. */
-static bool has_lost_lineage(const struct table *t)
-{
-    return table_field_origin(t, table_field(t, table_column_index(0))) >> 32 >
-           table_relation_id(t);
 }
 
 /* A cluster that began as a copy of the source's may still have the very same definition. */
@@ -330,12 +190,6 @@ static void tell_of_changes(struct restorer *r, const struct field_map *map,
                      "old values of those rows",
                      before->name, count, count == 1 ? "" : "s");
     }
-    if (!map->is_traced && (restore_is_same(r, map->old, before) || has_lost_lineage(before))) {
-        RESTORE_WARN(r,
-                     "\"%s\" was rewritten before cluster version 6, so its columns are matched by "
-                     "name: if USING has converted one, use AS",
-                     before->name);
-    }
     tell_of_sequences(r, map);
     if (restore_keeps_longer(map->old, before)) {
         tell_of_default(r, map->old, before);
@@ -354,9 +208,7 @@ static void check_table(struct restorer *r, struct restore_item *item, const str
         if (item->first_time > INT64_MIN && restore_has_rows(r, r->source.view, item->old, end)) {
             item->expired_end = end;
         }
-        if (before != NULL) {
-            check_rows(r, item, &map, before);
-        }
+        restore_check_rows(r, item, &map, before);
     }
     if (!sql_failed(r->x->context)) {
         keep_tell_of_omissions(r->x, live, before);
@@ -434,19 +286,59 @@ static void plan_item(struct restorer *r, struct restore_item *item)
     }
 }
 
+/* The planned catalog lacks the views that are still to be created. */
+static void check_view_quotas(struct restorer *r)
+{
+    uint64_t more[QUOTA_COUNT] = {0};
+    for (uint32_t i = 0; i < r->items.count; i++) {
+        const struct restore_item *item = r->items.items[i];
+        if (item->live_id == 0 && !item->is_left_out) {
+            more[QUOTA_TABLES] += quota_share_of(item->old).tables;
+            more[QUOTA_COLUMNS] += quota_share_of(item->old).columns;
+        }
+    }
+    for (enum quota q = 0; q < QUOTA_COUNT && !sql_failed(r->x->context); q++) {
+        struct quota_meter m = quota_meter_of(r->plan.catalog, bytes_str(r->database), q);
+        struct err e;
+        (void)(quota_meter_check(&m, more[q], &e) == ERR_OK ||
+               sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e));
+    }
+}
+
+static bool begin_restore_plan(struct restorer *r)
+{
+    const struct sql_backend *b = r->x->backend;
+    struct err e;
+    if (b->pin(b->self, false, &r->plan.snapshot, &e) != ERR_OK) {
+        r->plan.snapshot = NULL;
+        return sql_fail_with(r->x->context, &e);
+    }
+    use_catalog(r, catalog_ref(r->plan.snapshot->version->catalog));
+    return true;
+}
+
+bool restore_has_replaced_rows(struct restorer *r, uint64_t index)
+{
+    struct restore_item trial = {.name = r->tree->name.name, .first_time = INT64_MIN};
+    if (restore_source_open(r, index, &r->source) && begin_restore_plan(r)) {
+        const struct table *live = catalog_relation(r->plan.catalog, r->relation_id);
+        trial.old = live != NULL ? catalog_table_of_id(r->source.catalog, live->id) : NULL;
+        if (trial.old != NULL && table_traits(live)->replaces_duplicates) {
+            trial.live_id = live->id;
+            (void)restore_rows(&r->source, &trial, trial.old, INT64_MAX);
+        }
+    }
+    restore_plan_end(r);
+    restore_source_close(&r->source);
+    return trial.counts.differing > 0 && !sql_failed(r->x->context);
+}
+
 bool restore_plan(struct restorer *r)
 {
     struct sql_context *c = r->x->context;
-    const struct sql_backend *b = r->x->backend;
-    struct err e;
-    if (r->tree->backup != NULL && !sql_kept_list(r->x, &r->kept)) {
+    if (!begin_restore_plan(r)) {
         return false;
     }
-    if (b->pin(b->self, false, &r->plan.snapshot, &e) != ERR_OK) {
-        r->plan.snapshot = NULL;
-        return sql_fail_with(c, &e);
-    }
-    use_catalog(r, catalog_ref(r->plan.snapshot->version->catalog));
     r->creates_database = !catalog_has_database(c->catalog, bytes_str(r->database));
     if (r->creates_database) {
         add_database(r);
@@ -463,6 +355,7 @@ bool restore_plan(struct restorer *r)
             restore_leave_out(r, item);
         }
     }
+    check_view_quotas(r);
     return !sql_failed(c);
 }
 

@@ -225,6 +225,11 @@ static void settle(struct restorer *r, void *argument)
                                           table_field(live, k).declared->sequence_id));
         }
     }
+    if (item->merge_mark != 0 && !sql_failed(r->x->context)) {
+        struct table *t = table_copy(live);
+        t->columns[0].declared.lineage.revival = item->merge_mark;
+        (void)restore_put(r, live, t);
+    }
 }
 
 bool restore_define(struct restorer *r, struct restore_item *item)

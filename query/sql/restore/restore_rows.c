@@ -21,7 +21,8 @@ struct row_copy {
     struct row_matcher earlier[2]; /* for the first and the previous source, in a dry run */
     struct buf
         tags; /* of the current run: for each old tag, 0 for null or 1 and its text as a blob */
-    bool is_written; /* the last attempt has reached its commit */
+    uint64_t series_id_next; /* in a dry run: 1 + the id of the last series that it has counted */
+    bool is_written;         /* the last attempt has reached its commit */
 };
 
 /* Maps the fields to the table of the view. A change of a table whose values are compared makes the
@@ -73,7 +74,7 @@ static bool judge_batch(struct restorer *r, struct row_copy *k, const struct tsd
 {
     struct row_matcher *m = &k->matcher;
     bool is_first = m->map.live == NULL;
-    if (!follow_table(r, k, v) || (is_first && !row_matcher_prepare(m, k->source, v)) ||
+    if (!follow_table(r, k, v) || (is_first && !row_matcher_prepare(m, v)) ||
         !check_times(r->x->context, m) || !row_matcher_judge(m, v)) {
         return false;
     }
@@ -265,12 +266,61 @@ static void check_row(struct sql_context *c, const struct row_copy *k, size_t ro
     }
 }
 
+/* A parent that is restored too gets the rows that the old ones refer to. */
+static bool gets_rows(const struct restorer *r, const struct table *live)
+{
+    bool gets = false;
+    for (uint32_t i = 0; i < r->items.count && !gets; i++) {
+        const struct restore_item *item = r->items.items[i];
+        gets = !item->is_left_out && strcmp(item->name, live->name) == 0;
+    }
+    return gets;
+}
+
+static void try_references(struct restorer *r, struct row_matcher *m)
+{
+    for (size_t i = 0; i < m->map.live->declared.constraint_count; i++) {
+        const struct constraint *k = &m->map.live->declared.constraints[i];
+        if (k->kind == CONSTRAINT_FOREIGN_KEY &&
+            !gets_rows(r, catalog_relation(r->plan.catalog, k->parent_id))) {
+            row_matcher_try_reference(m, restore_plan_view(r), k);
+        }
+    }
+}
+
+static void count_new_series(struct restorer *r, struct row_copy *k)
+{
+    struct row_matcher *m = &k->matcher;
+    for (size_t i = 0; i < m->old.run_count && table_counts_series(m->map.live); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        const struct series *s = NULL;
+        struct err e;
+        if (run->series_id + 1 != k->series_id_next &&
+            memchr(m->verdicts.data + run->first, ROW_MISSING, run->end - run->first) != NULL) {
+            k->series_id_next = run->series_id + 1;
+            field_map_key(&m->map, row_batches_tags(&m->old, run), &m->scratch);
+            (void)(view_find_series(restore_plan_view(r), m->map.live, buf_bytes(&m->scratch), &s,
+                                    &e) == ERR_OK ||
+                   sql_fail_with(r->x->context, &e));
+            k->item->counts.series += s == NULL ? 1 : 0;
+        }
+    }
+}
+
 static bool try_batch(struct restorer *r, struct row_copy *k)
 {
     struct sql_context *c = r->x->context;
-    const struct row_matcher *m = &k->matcher;
-    bool checks = predict_batch(r, k) && m->map.is_stricter;
-    for (size_t i = 0; checks && i < m->old.run_count && !sql_failed(c); i++) {
+    struct row_matcher *m = &k->matcher;
+    if (!predict_batch(r, k)) {
+        return false;
+    }
+    k->item->counts.updated += row_matcher_count_updated(m, restore_plan_view(r));
+    /* Only the stage of a dry run has to foresee what a write would say. */
+    if (k->item == restore_item_of_live(r, k->item->live_id)) {
+        try_references(r, m);
+        count_new_series(r, k);
+    }
+    for (size_t i = 0; m->map.is_stricter && i < m->old.run_count && !sql_failed(c); i++) {
         const struct row_run *run = &m->old.runs[i];
         print_tags(c, k, restore_plan_view(r), row_batches_tags(&m->old, run));
         for (size_t row = run->first; row < run->end; row++) {
@@ -372,7 +422,6 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
         row_matcher_end(&k.earlier[i]);
     }
     item->counts.doubtful += k.matcher.doubtful_count;
-    item->counts.updated += k.matcher.updated_count;
     buf_deinit(&k.tags);
     sql_account(c, BATCH_MEMORY_SIZE, 0);
     if (!restore_is_planning(r)) {

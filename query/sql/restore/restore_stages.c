@@ -4,6 +4,7 @@
 
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/restorer.h"
+#include "tsdb/catalog/quota.h"
 
 /* Cutoffs follow the voters' clocks, which may be ahead of the commit times. */
 enum { CLOCK_LEEWAY_MS = 60 * 1000 };
@@ -40,6 +41,16 @@ static struct restore_item *next_table(const struct restorer *r)
     return blocked;
 }
 
+/* A copy in slices waits until its series have ended again, so its outcome is unknown. */
+static void predict_series_quota(struct restorer *r, const struct restore_item *item)
+{
+    struct quota_meter m = quota_meter_of(r->plan.catalog, bytes_str(r->database), QUOTA_SERIES);
+    struct err e;
+    r->plan.series_count += r->pace.slice_series == 0 ? item->counts.series : 0;
+    (void)(quota_meter_check(&m, r->plan.series_count, &e) == ERR_OK ||
+           sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e));
+}
+
 static void copy_tables(struct restorer *r)
 {
     for (struct restore_item *item; !sql_failed(r->x->context) && (item = next_table(r)) != NULL;) {
@@ -53,6 +64,8 @@ static void copy_tables(struct restorer *r)
         }
         if (!item->has_rows_back) {
             restore_leave_out(r, item);
+        } else if (restore_is_planning(r)) {
+            predict_series_quota(r, item);
         }
     }
 }

@@ -151,7 +151,7 @@ static bool prepare(struct restorer *r)
         (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "RESTORE");
         return sql_fail_with(x->context, &e);
     }
-    if (!resolve_names(r)) {
+    if (!resolve_names(r) || !restore_read_lists(r)) {
         return false;
     }
     uint64_t index = r->tree->backup == NULL ? restore_choose_checkpoint(r) : 0;

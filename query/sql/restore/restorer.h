@@ -29,6 +29,7 @@
 #define RESTORE_WARN(r, ...)                                                                       \
     sql_session_notice((r)->x->session, "WARNING", SQLSTATE_WARNING, __VA_ARGS__)
 #define RESTORE_HINT_AS "Restore it under another name with AS, and copy what you need."
+#define RESTORE_HINT_PARENT "Restore the referenced table first, or the whole database."
 
 struct restore_tree {
     enum sql_relation_kind kind; /* SQL_RELATION_ANY: a database */
@@ -61,7 +62,8 @@ struct restore_counts {
     uint64_t expired;
     uint64_t displaced; /* rows whose primary key is free, but not another key */
     uint64_t doubtful;  /* without a key: rows that may be two versions of one (row_matcher.h) */
-    uint64_t updated;   /* in an ordinary table without a key: live rows that are known to be so */
+    uint64_t updated;   /* in an ordinary table: missing rows whose row id a live row has */
+    uint64_t series;    /* in a dry run: those that the missing rows would create */
 };
 
 /* A relation that is being restored. */
@@ -80,6 +82,7 @@ struct restore_item {
     int64_t frozen_min;    /* of a materialized view: how far it may be unfrozen */
     int64_t frozen;        /* its boundary while it takes buckets */
     bool has_overdue_rows; /* some have expired during the copy */
+    uint64_t merge_mark;   /* for the live table (restore_doubts.c); 0: it needs none */
     const struct constraint *tried_key; /* in a trial: a key that the live table is to get */
 };
 
@@ -88,6 +91,7 @@ struct restore_plan {
     struct tsdb_view *snapshot; /* NULL: the plan has ended */
     struct catalog *catalog;
     struct overlay *overlay; /* of both; NULL: not opened yet */
+    uint64_t series_count;   /* that a dry run has found missing so far */
 };
 
 struct restorer {
@@ -104,6 +108,7 @@ struct restorer {
     struct restore_plan plan;
     bool has_told_of_default; /* of the shorter retention that later tables get */
     struct kept_list kept;
+    struct sql_list lists; /* struct kept_list: that one, and those of the other members */
     struct restore_source source;
     const struct table *named;   /* the old relation that the statement means; NULL: a database */
     struct sql_arena *old_arena; /* its context has the catalog of the source */
@@ -163,8 +168,10 @@ static inline void restore_drop_sequence(struct declared_field *f)
 
 /* --- restore_choice.c --- */
 
+/* Fills 'kept' and 'lists'. */
+bool restore_read_lists(struct restorer *r);
 /* Returns the checkpoint that the statement names, or else the newest from before a change of its
- * object. 0 after an error. */
+ * object. It may fail the statement. */
 uint64_t restore_choose_checkpoint(struct restorer *r);
 /* Warns of the writes that the source lacks, and names the older checkpoints. */
 void restore_describe_choice(struct restorer *r);
@@ -214,11 +221,22 @@ const struct table *restore_counterpart(const struct restorer *r, const struct t
 /* Lets the other relations go on after an error of one that the statement does not name. */
 void restore_leave_out(struct restorer *r, struct restore_item *item);
 
+/* --- restore_doubts.c --- */
+
+struct field_map;
+
+/* Refuses a table that could get wrong or doubled rows. 'before' is its live definition outside the
+ * plan, or NULL. */
+void restore_check_rows(struct restorer *r, struct restore_item *item, const struct field_map *map,
+                        const struct table *before);
+
 /* --- restore_plan.c --- */
 
 /* Refuses or leaves out what cannot be restored, and warns of the changes of definitions. Until restore_plan_end(), the context has the planned catalog. Call that also after a failure. */
 bool restore_plan(struct restorer *r);
 void restore_plan_end(struct restorer *r);
+/* Before the plan: whether the named table has other values for some keys of that checkpoint. */
+bool restore_has_replaced_rows(struct restorer *r, uint64_t index);
 /* The live rows under the planned catalog. Valid until that changes. */
 struct tsdb_view *restore_plan_view(struct restorer *r);
 /* Like sql_relation_put() within a step. While planning, it changes only the plan. */

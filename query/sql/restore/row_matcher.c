@@ -2,6 +2,7 @@
 /* Compares a batch of old rows with the live rows, by times, values and keys. */
 #include "sql/restore/row_matcher.h"
 
+#include "sql/constraints/key_checks.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/key_lookup.h"
 
@@ -92,12 +93,9 @@ static bool take_live(struct row_matcher *m, const struct rows *old, size_t row)
 
 /* --- keys --- */
 
-/* Whether the old rows have all fields of a unique key. With 'always', none of them may be null. */
+/* Whether the old rows have all fields of a key. With 'always', none of them may be null. */
 static bool has_key(const struct field_map *map, const struct constraint *k, bool always)
 {
-    if (!constraint_identifies_rows(k)) {
-        return false;
-    }
     struct key_fields fields = key_fields_of(map->live, k);
     for (size_t i = 0; i < fields.count; i++) {
         struct table_field f = table_field(map->live, fields.indexes[i]);
@@ -116,7 +114,8 @@ static const struct constraint *identity_of(const struct field_map *map)
     const struct constraint *found = NULL;
     for (size_t i = 0; i < map->live->declared.constraint_count; i++) {
         const struct constraint *k = &map->live->declared.constraints[i];
-        if (has_key(map, k, true) && (found == NULL || k->kind == CONSTRAINT_PRIMARY_KEY)) {
+        if (constraint_identifies_rows(k) && has_key(map, k, true) &&
+            (found == NULL || k->kind == CONSTRAINT_PRIMARY_KEY)) {
             found = k;
         }
     }
@@ -158,18 +157,23 @@ static bool put_key_field(struct row_matcher *m, struct table_field f, struct by
     return true;
 }
 
-static struct found_row find_holder(struct row_matcher *m, struct key_lookup *lookup,
-                                    const struct key_fields *fields, struct bytes series,
-                                    size_t row)
+/* Replaces the scratch by the key of an old row. False: it has a null. */
+static bool put_old_key(struct row_matcher *m, const struct key_fields *fields, struct bytes series,
+                        size_t row)
 {
-    struct found_row found = {0};
-    struct err e;
     buf_reset(&m->scratch);
     for (size_t i = 0; i < fields->count; i++) {
         if (!put_key_field(m, table_field(m->map.live, fields->indexes[i]), series, row)) {
-            return found;
+            return false;
         }
     }
+    return true;
+}
+
+static struct found_row find_holder(struct row_matcher *m, struct key_lookup *lookup)
+{
+    struct found_row found = {0};
+    struct err e;
     if (key_lookup_find(lookup, buf_bytes(&m->scratch), &found, &e) != ERR_OK) {
         sql_fail_with(context_of(m), &e);
         found.rows = NULL;
@@ -194,10 +198,11 @@ static void match_key(struct row_matcher *m, const struct tsdb_view *v, const st
         const struct row_run *run = &m->old.runs[i];
         field_map_key(&m->map, row_batches_tags(&m->old, run), &series);
         for (size_t row = run->first; row < run->end && !sql_failed(c); row++) {
-            if (m->verdicts.data[row] != ROW_MISSING) {
+            if (m->verdicts.data[row] != ROW_MISSING ||
+                !put_old_key(m, &fields, buf_bytes(&series), row)) {
                 continue;
             }
-            struct found_row live = find_holder(m, lookup, &fields, buf_bytes(&series), row);
+            struct found_row live = find_holder(m, lookup);
             if (live.rows != NULL) {
                 bool differs = verdict == ROW_PRESENT &&
                                !(has_same_values(m, row, live.rows, live.at) &&
@@ -317,26 +322,7 @@ static void match_times(struct row_matcher *m, const struct tsdb_view *v, bool b
 
 /* --- batches --- */
 
-/* An update preserves the row id. */
-static void count_updates(struct row_matcher *m, const struct restore_source *s,
-                          struct row_lookup *old, const struct rows *live)
-{
-    for (size_t row = 0; row < live->count; row++) {
-        struct found_row found;
-        struct err e;
-        if (row_lookup_find_id(old, live->times[row], &found, &e) != ERR_OK) {
-            (void)restore_source_fail(s, &e);
-            return;
-        }
-        if (found.rows != NULL && !hash128_equal(hash_row(m, found.rows, found.at, true),
-                                                 hash_row(m, live, row, false))) {
-            m->updated_count++;
-        }
-    }
-}
-
-bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
-                         const struct tsdb_view *live)
+bool row_matcher_prepare(struct row_matcher *m, const struct tsdb_view *live)
 {
     struct sql_context *c = context_of(m);
     struct row_batches b;
@@ -345,20 +331,14 @@ bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
         return true;
     }
     row_bag_clear(&m->bag);
-    struct row_lookup *old = row_lookup_open(s->view, m->map.old, true);
     row_batches_init(&b, live, m->map.live, INT64_MAX);
     while (!b.is_done && sql_continue(c) &&
            (row_batches_next(&b, &e) == ERR_OK || sql_fail_with(c, &e))) {
         for (size_t row = 0; row < b.rows.count && !sql_failed(c); row++) {
             add_live(m, &b.rows, row);
         }
-        if (restore_is_planning(m->restorer) && !m->map.is_foreign &&
-            m->map.old->id == m->map.live->id) {
-            count_updates(m, s, old, &b.rows);
-        }
     }
     row_batches_deinit(&b);
-    row_lookup_close(old);
     return !sql_failed(c);
 }
 
@@ -388,7 +368,7 @@ bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live)
     }
     for (size_t i = 0; i < t->declared.constraint_count && !m->skips_keys; i++) {
         const struct constraint *k = &t->declared.constraints[i];
-        if (k != identity && has_key(&m->map, k, false)) {
+        if (k != identity && constraint_identifies_rows(k) && has_key(&m->map, k, false)) {
             match_key(m, live, k, ROW_DISPLACED);
         }
     }
@@ -399,6 +379,58 @@ void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
                          const struct constraint *k)
 {
     match_key(m, live, k, ROW_DISPLACED);
+}
+
+uint64_t row_matcher_count_updated(struct row_matcher *m, const struct tsdb_view *live)
+{
+    if (!table_has_row_ids(m->map.live) || m->map.is_foreign || m->map.old->id != m->map.live->id) {
+        return 0;
+    }
+    struct row_lookup *lookup = row_lookup_open(live, m->map.live, true);
+    uint64_t count = 0;
+    for (size_t row = 0; row < m->old.rows.count && !sql_failed(context_of(m)); row++) {
+        struct found_row found = {0};
+        struct err e;
+        if (m->verdicts.data[row] == ROW_MISSING &&
+            row_lookup_find_id(lookup, m->old.rows.times[row], &found, &e) != ERR_OK) {
+            sql_fail_with(context_of(m), &e);
+        } else if (found.rows != NULL && !hash128_equal(hash_row(m, &m->old.rows, row, true),
+                                                        hash_row(m, found.rows, found.at, false))) {
+            count++;
+        }
+    }
+    row_lookup_close(lookup);
+    return count;
+}
+
+void row_matcher_try_reference(struct row_matcher *m, const struct tsdb_view *live,
+                               const struct constraint *k)
+{
+    struct sql_context *c = context_of(m);
+    const struct table *parent = catalog_relation(live->version->catalog, k->parent_id);
+    const struct key_fields fields = key_fields_of(m->map.live, k);
+    const struct key_fields key =
+        key_fields_of(parent, declarations_constraint(parent, k->parent_key));
+    struct key_lookup *lookup = key_lookup_open(live, parent, &key);
+    struct buf series = {0};
+    key_lookup_set_stop(lookup, (struct scan_stop){is_interrupted, c});
+    for (size_t i = 0; i < m->old.run_count && has_key(&m->map, k, false) && sql_continue(c); i++) {
+        const struct row_run *run = &m->old.runs[i];
+        field_map_key(&m->map, row_batches_tags(&m->old, run), &series);
+        for (size_t row = run->first; row < run->end && !sql_failed(c); row++) {
+            if (m->verdicts.data[row] == ROW_MISSING &&
+                put_old_key(m, &fields, buf_bytes(&series), row) &&
+                find_holder(m, lookup).rows == NULL && !sql_failed(c)) {
+                sql_fail(c, SQLSTATE_FOREIGN_KEY_VIOLATION,
+                         "insert or update on table \"%s\" violates foreign key constraint \"%s\"",
+                         m->map.live->name, k->name);
+                sql_hint(c, RESTORE_HINT_PARENT);
+                (void)sql_name_constraint(c, m->map.live, k);
+            }
+        }
+    }
+    buf_deinit(&series);
+    key_lookup_close(lookup);
 }
 
 void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,

@@ -41,20 +41,23 @@ struct row_matcher {
     int64_t bag_time;
     uint64_t bag_missing_count; /* the old rows of that series and time that it lacks */
     uint64_t doubtful_count;
-    uint64_t updated_count; /* live rows with the row id of an old row, and other values */
     struct buf scratch;
 };
 
 bool row_matcher_has_key(const struct field_map *map);
 /* For an ordinary table without a key: reads its live rows. */
-bool row_matcher_prepare(struct row_matcher *m, const struct restore_source *s,
-                         const struct tsdb_view *live);
+bool row_matcher_prepare(struct row_matcher *m, const struct tsdb_view *live);
 void row_matcher_begin_batch(struct row_matcher *m);
 /* The map must have the table of the view. */
 bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live);
 /* Marks the missing rows as displaced whose values in the fields of 'k' a live row has. */
 void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
                          const struct constraint *k);
+/* Counts the missing rows whose row id a live row has. An update preserves that id. */
+uint64_t row_matcher_count_updated(struct row_matcher *m, const struct tsdb_view *live);
+/* Fails if a missing row would violate the foreign key. */
+void row_matcher_try_reference(struct row_matcher *m, const struct tsdb_view *live,
+                               const struct constraint *k);
 /* For a table with times: marks the missing rows as present that an earlier source has had before 'end'. The map of 'earlier' has that table as its live one. */
 void row_matcher_subtract(struct row_matcher *m, struct row_matcher *earlier,
                           const struct tsdb_view *v, int64_t end);

@@ -36,11 +36,25 @@ static uint64_t lower_limit(uint64_t limit, uint64_t optional)
     return optional > 0 && optional < limit ? optional : limit;
 }
 
-static size_t slice_of(const struct version *v, const char *database, const struct table *old)
+static uint64_t series_limit_in(const struct version *v, const char *database)
 {
     struct series_limits limits = series_limits_of(v->catalog, v->settings);
-    uint64_t limit = lower_limit(lower_limit(limits.count_max, limits.table_count_max),
-                                 quota_meter_of(v->catalog, bytes_str(database), QUOTA_SERIES).max);
+    return lower_limit(lower_limit(limits.count_max, limits.table_count_max),
+                       quota_meter_of(v->catalog, bytes_str(database), QUOTA_SERIES).max);
+}
+
+/* A live table retires no series while it has few, so waiting would gain nothing. */
+static bool may_retire(const struct version *v, const char *database, const struct table *old)
+{
+    uint64_t count_max =
+        lower_limit(series_usage_of(v->catalog).count + series_set_total(old->series),
+                    series_limit_in(v, database));
+    return count_max >= (uint64_t)settings_value(v->settings, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
+}
+
+static size_t slice_of(const struct version *v, const char *database, const struct table *old)
+{
+    uint64_t limit = series_limit_in(v, database);
     bool fits = series_usage_of(v->catalog).count + series_set_total(old->series) <= limit;
     fits = fits && ended_set_live_count(series_set_ended(old->series)) <= SLICE_SERIES_MAX;
     return fits ? 0 : lower_limit(SLICE_SERIES_MAX, (limit + SLICE_SHARE - 1) / SLICE_SHARE);
@@ -81,7 +95,8 @@ void copy_pace_to_live(struct copy_pace *p, struct sql_execution *x, const char 
     p->slice_series = 0;
     struct tsdb_view *v = pin(p, x);
     if (v != NULL) {
-        p->slice_series = slice_of(v->version, database, old);
+        p->target = may_retire(v->version, database, old) ? COPY_TO_LIVE : COPY_UNPACED;
+        p->slice_series = p->target == COPY_TO_LIVE ? slice_of(v->version, database, old) : 0;
         x->backend->unpin(x->backend->self, v);
     }
 }

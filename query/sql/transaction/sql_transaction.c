@@ -413,8 +413,7 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
                    &(struct row_change){bytes_str(table->database), bytes_str(table->name),
                                         row_count, buf_bytes(old_rows), buf_bytes(new_rows),
                                         table_has_counted_time(table) ? 0 : table->precision});
-    if (new_rows->size == 0 && t->statement->moves_rows &&
-        catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+    if (t->statement->moves_rows && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
         row_change_mark_move(&body);
     }
     add_undo(t, row_count, old_rows->size);

@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Refuses a table whose old rows could be wrong or doubled in the live one.
+ *
+ * An updated row looks like a missing row beside a new one, so a refusal needs both such rows and a
+ * trace of an update (kept_list.h). An earlier RESTORE can bring in other versions of rows too. If
+ * the table has traces, it therefore leaves a merge mark as the revival of the first column:
+ *
+ *   mark:  log index of the oldest source so far, 40 bits | low 24 bits of the present index */
+#include <inttypes.h>
+
+#include "sql/restore/row_matcher.h"
+#include "sql/tables/table_changes.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/catalog/table_role.h"
+
+enum { MARK_SHIFT = 24 };
+
+/* --- recorded changes --- */
+
+/* The log index of the table's last such trace, or 0. Only times compare between clusters. */
+static uint64_t last_trace(const struct restorer *r, const struct table *t, enum kept_kind kind)
+{
+    uint64_t index = 0;
+    for (uint32_t i = 0; i < r->lists.count; i++) {
+        const struct kept_causes *all = &((const struct kept_list *)r->lists.items[i])->traces;
+        for (size_t j = 0; j < all->count; j++) {
+            const struct kept_cause *c = &all->items[j];
+            if (c->kind == kind && c->index > index &&
+                (c->relation_id == 0 || c->relation_id == table_lineage(t)) &&
+                (!r->is_foreign || c->time_us > r->source.time_us)) {
+                index = c->index;
+            }
+        }
+    }
+    return index;
+}
+
+/* The same for a change that has a kept checkpoint. */
+static uint64_t last_cause(const struct restorer *r, const struct table *t, enum kept_kind kind)
+{
+    for (size_t i = r->kept.count; i-- > 0;) {
+        for (size_t j = 0; j < r->kept.items[i].causes.count; j++) {
+            const struct kept_cause *c = &r->kept.items[i].causes.items[j];
+            if (c->kind == kind && c->relation_id == table_relation_id(t)) {
+                return c->index;
+            }
+        }
+    }
+    return 0;
+}
+
+static uint64_t merge_mark_of(const struct table *t)
+{
+    return t->columns[0].declared.lineage.revival;
+}
+
+static uint64_t oldest_source(const struct restorer *r, const struct field_map *map)
+{
+    const uint64_t marks[] = {merge_mark_of(map->old), merge_mark_of(map->live)};
+    uint64_t index = r->source.view->index;
+    for (size_t i = 0; i < SQL_COUNT(marks); i++) {
+        index = marks[i] != 0 && marks[i] >> MARK_SHIFT < index ? marks[i] >> MARK_SHIFT : index;
+    }
+    return index;
+}
+
+/* Whether such a change may lie between an old row and a live one. */
+static bool lies_between(const struct restorer *r, const struct field_map *map, enum kept_kind kind)
+{
+    uint64_t index = last_trace(r, map->live, kind);
+    if (r->is_foreign) {
+        return index > 0;
+    }
+    if (merge_mark_of(map->live) != 0 && merge_mark_of(map->live) != merge_mark_of(map->old)) {
+        return index > oldest_source(r, map) ||
+               last_trace(r, map->old, kind) > oldest_source(r, map);
+    }
+    return index > r->source.view->index && index >= last_cause(r, map->live, KEPT_TRUNCATE);
+}
+
+static uint64_t next_merge_mark(const struct restorer *r, const struct field_map *map)
+{
+    bool has_versions = last_trace(r, map->old, KEPT_MOVED) > 0 ||
+                        (!row_matcher_has_key(map) && last_trace(r, map->old, KEPT_EDITED) > 0);
+    if (!has_versions || r->is_foreign || !restore_records_lineage(r)) {
+        return 0;
+    }
+    return oldest_source(r, map) << MARK_SHIFT | r->plan.snapshot->index % (1U << MARK_SHIFT);
+}
+
+/* --- the names in another cluster's backup --- */
+
+/* Returns the live name whose former one means something else in the source, or NULL. */
+static const char *find_contradiction(const struct restorer *r, const struct field_map *map,
+                                      const struct kept_cause *rename)
+{
+    if (rename->relation_id == table_lineage(map->live)) {
+        const struct table *t = catalog_named(r->source.catalog, r->old_database, rename->name);
+        return t != NULL && t != map->old && !restore_is_copy(r) ? map->live->name : NULL;
+    }
+    struct stored_index former;
+    if (!table_find_field(map->old, bytes_str(rename->name), &former)) {
+        return NULL;
+    }
+    struct table_field old = table_field(map->old, former);
+    for (struct stored_index i = {1}; i.in_storage < table_field_count(map->live); i.in_storage++) {
+        struct table_field f = table_field(map->live, i);
+        if (table_field_origin(map->live, f) == rename->relation_id &&
+            strcmp(f.name, old.name) != 0) {
+            /* Two sites may run the same migration. */
+            size_t place = (f.is_tag ? field_map_old_tag : field_map_old_column)(map, f.place);
+            return place == f.place && map->old->version > 1 ? NULL : f.name;
+        }
+    }
+    return NULL;
+}
+
+static bool check_former_names(const struct restorer *r, const struct field_map *map)
+{
+    for (uint32_t i = 0; r->is_foreign && i < r->lists.count; i++) {
+        const struct kept_causes *all = &((const struct kept_list *)r->lists.items[i])->traces;
+        for (size_t j = 0; j < all->count; j++) {
+            const struct kept_cause *c = &all->items[j];
+            const char *name = c->kind == KEPT_RENAMED ? find_contradiction(r, map, c) : NULL;
+            if (name != NULL) {
+                sql_fail(r->x->context, SQLSTATE_DATATYPE_MISMATCH,
+                         "cannot match \"%s\" by name with a backup of another cluster, because "
+                         "\"%.63s\" was renamed to \"%s\"",
+                         map->live->name, c->name, name);
+                sql_hint(r->x->context, RESTORE_HINT_AS);
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* --- rewrites below cluster version 6, which have not recorded a USING --- */
+
+/* Whether its fields seem to be younger than the table, because a rewrite has recorded no origin. */
+static bool has_lost_lineage(const struct table *t)
+{
+    return table_field_origin(t, table_field(t, table_column_index(0))) >> 32 >
+           table_relation_id(t);
+}
+
+static bool is_rewritten_without_lineage(const struct field_map *map)
+{
+    return !map->is_traced && field_map_may_descend(map->old, map->live) &&
+           map->old->id != map->live->id;
+}
+
+/* A table that was created again may have repeated the old one's migrations, and it takes a rewrite
+ * to create a hypertable. */
+static bool may_be_converted(const struct field_map *map)
+{
+    return series_set_total(map->old->series) > 0 &&
+           (is_rewritten_without_lineage(map) ||
+            (!map->is_traced && has_lost_lineage(map->live) && !has_lost_lineage(map->old) &&
+             !table_traits(map->live)->keeps_equal_times));
+}
+
+/* Whether new fields and constraints account for each later definition, and for a rewrite. */
+static bool is_only_extended(const struct restorer *r, const struct field_map *map,
+                             const struct table *before)
+{
+    size_t count = before->declared.constraint_count;
+    count -=
+        count < map->old->declared.constraint_count ? count : map->old->declared.constraint_count;
+    if (table_has_row_ids(before) && last_cause(r, before, KEPT_TRUNCATE) > r->source.view->index) {
+        count++; /* it gives an ordinary table a new version too */
+    }
+    bool has_default = false;
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(before); i.in_storage++) {
+        struct table_field f = table_field(before, i);
+        if ((f.is_tag ? field_map_old_tag : field_map_old_column)(map, f.place) == FIELD_MISSING) {
+            count++;
+            has_default |= declared_has_default(f.declared);
+        }
+    }
+    return has_default && before->version <= map->old->version + count;
+}
+
+/* The rows that both tables have are the witnesses. */
+static bool check_witnesses(struct restorer *r, const struct field_map *map,
+                            const struct table *before, const struct restore_counts *n)
+{
+    bool is_plausible = is_only_extended(r, map, before) ? 2 * n->differing <= n->present
+                                                         : n->differing == 0 && n->present > 0;
+    if (may_be_converted(map) && !is_plausible) {
+        sql_fail(r->x->context, SQLSTATE_DATATYPE_MISMATCH,
+                 "\"%s\" may have converted values now, because it was rewritten before cluster "
+                 "version 6",
+                 before->name);
+        sql_hint(r->x->context, RESTORE_HINT_AS);
+        return false;
+    }
+    if (!map->is_traced && (restore_is_same(r, map->old, before) || has_lost_lineage(before))) {
+        RESTORE_WARN(r,
+                     "\"%s\" was rewritten before cluster version 6, so its columns are matched by "
+                     "name: if USING has converted one, use AS",
+                     before->name);
+    }
+    return true;
+}
+
+/* --- rows --- */
+
+/* Whether the rows of an ordinary table that match no old row can be taken for new ones. A
+ * successor that lacks the old key, as after CREATE TABLE AS, may have changed copies. */
+static bool can_tell_new_rows(const struct restorer *r, const struct field_map *map)
+{
+    bool is_created_again =
+        restore_find_heir(r, map->old) == NULL && map->live->index_created > r->source.view->index;
+    return !r->is_foreign && r->tree->as.name == NULL &&
+           (map->old->id == map->live->id ||
+            (is_created_again && primary_key_of(map->old) == NULL));
+}
+
+static const char *find_required_field(const struct field_map *map)
+{
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(map->live); i.in_storage++) {
+        struct table_field f = table_field(map->live, i);
+        if (f.not_null && !f.is_tag && !declared_has_default(f.declared) &&
+            field_map_old_column(map, f.place) == FIELD_MISSING) {
+            return f.name;
+        }
+    }
+    return NULL;
+}
+
+/* A column that was dropped and added again before this statement, or NULL. */
+static const char *find_emptied_column(const struct field_map *map, const struct table *before)
+{
+    for (size_t i = 1; i < map->old->column_count; i++) {
+        if (!map->columns[i].is_compared && map->columns[i].place < before->column_count) {
+            return map->live->columns[map->columns[i].place].name;
+        }
+    }
+    return NULL;
+}
+
+/* Whether some live row equals no old one. */
+static bool has_other_rows(struct restorer *r, const struct restore_item *trial)
+{
+    struct sql_context *c = r->x->context;
+    const struct tsdb_view *v = restore_plan_view(r);
+    uint64_t count = trial->counts.differing;
+    struct row_batches b;
+    struct err e;
+    row_batches_init(&b, v, catalog_table_of_id(v->version->catalog, trial->live_id), INT64_MAX);
+    while (count <= trial->counts.present && !b.is_done && sql_continue(c) &&
+           (row_batches_next(&b, &e) == ERR_OK || sql_fail_with(c, &e))) {
+        count += b.rows.count;
+    }
+    row_batches_deinit(&b);
+    return count > trial->counts.present;
+}
+
+/* An older release has left no traces of its updates. */
+static bool precedes_traces(const struct restorer *r)
+{
+    return catalog_cluster_version(r->source.catalog) < CLUSTER_VERSION_6;
+}
+
+/* For a table without a key: whether its doubtful rows (row_matcher.h) may be updated ones. */
+static bool may_be_edited(const struct restorer *r, const struct field_map *map)
+{
+    return lies_between(r, map, KEPT_EDITED) || is_rewritten_without_lineage(map) ||
+           (precedes_traces(r) && last_cause(r, map->live, KEPT_UPDATE) > r->source.view->index) ||
+           (table_has_row_ids(map->live) && !can_tell_new_rows(r, map));
+}
+
+static void check_missing_rows(struct restorer *r, const struct field_map *map,
+                               const struct restore_item *trial)
+{
+    struct sql_context *c = r->x->context;
+    const char *required = find_required_field(map);
+    bool is_moved =
+        trial->counts.updated > 0 || (lies_between(r, map, KEPT_MOVED) && has_other_rows(r, trial));
+    if (required != NULL) {
+        sql_fail(c, SQLSTATE_NOT_NULL_VIOLATION,
+                 "the old rows of \"%s\" have no value for its column \"%s\"", trial->name,
+                 required);
+        sql_hint(c, "Give the column a default, drop its NOT NULL, or use AS.");
+    } else if (trial->counts.doubtful > 0 && (is_moved || may_be_edited(r, map))) {
+        sql_fail(
+            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+            "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
+            trial->name);
+        sql_hint(c, RESTORE_HINT_AS);
+    } else if (is_moved) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "\"%s\" could have up to %" PRIu64
+                 " rows twice, because an UPDATE or a conversion has changed keys, times or tags",
+                 trial->name, trial->restored_count);
+        sql_hint(c, RESTORE_HINT_AS);
+    }
+}
+
+/* Compares the rows only if the result can be a refusal, a warning or a mark. */
+void restore_check_rows(struct restorer *r, struct restore_item *item, const struct field_map *map,
+                        const struct table *before)
+{
+    item->merge_mark = next_merge_mark(r, map);
+    if (before == NULL || !check_former_names(r, map)) {
+        return;
+    }
+    bool has_key = row_matcher_has_key(map);
+    const char *emptied = has_key ? NULL : find_emptied_column(map, before);
+    bool may_double = lies_between(r, map, KEPT_MOVED) || (!has_key && may_be_edited(r, map)) ||
+                      (table_has_row_ids(before) && (!has_key || precedes_traces(r)));
+    bool compares = may_double || may_be_converted(map) || find_required_field(map) != NULL ||
+                    emptied != NULL || map->is_stricter || item->merge_mark != 0;
+    struct restore_item trial = *item;
+    if ((compares && !restore_rows(&r->source, &trial, item->old, INT64_MAX)) ||
+        !check_witnesses(r, map, before, &trial.counts)) {
+        return;
+    }
+    if (emptied != NULL && trial.counts.present > 0) {
+        RESTORE_WARN(r,
+                     "%" PRIu64
+                     " present rows of \"%s\" may lack their old values, because column \"%s\" was "
+                     "dropped and added again: use AS with an unused name to see them",
+                     trial.counts.present, item->name, emptied);
+    }
+    if (trial.restored_count > 0) {
+        check_missing_rows(r, map, &trial);
+    } else {
+        item->merge_mark = 0;
+    }
+}
