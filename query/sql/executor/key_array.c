@@ -133,6 +133,17 @@ static bool is_scattered_batch(struct sql_vector keys, size_t count)
                count * SPREAD_MAX;
 }
 
+/* Guesses from a sample whether nearly all keys are in the array. None may be null. */
+static bool seem_known(const struct sql_key_array *a, struct sql_vector keys, size_t count)
+{
+    enum { SAMPLE_STEP = 61 };
+    bool are_known = keys.nulls == NULL;
+    for (size_t i = 0; are_known && i < count; i += SAMPLE_STEP) {
+        are_known = a->numbers[place_of(a, keys.values[i].integer)] != 0;
+    }
+    return are_known;
+}
+
 static void add_keys(struct sql_key_table *t, struct sql_vector keys, size_t count,
                      uint32_t *numbers)
 {
@@ -144,8 +155,18 @@ static void add_keys(struct sql_key_table *t, struct sql_vector keys, size_t cou
     for (size_t i = 0; i < prefetched; i++) {
         __builtin_prefetch(&a->numbers[place_of(a, keys.values[i].integer)]);
     }
+    bool has_few_new = seem_known(a, keys, count);
+    const struct sql_key_array own = *a;
+    for (size_t i = 0; has_few_new && i < count; i++) {
+        uint32_t *at = &own.numbers[place_of(&own, keys.values[i].integer)];
+        if (*at == 0) {
+            added[known - first] = (uint32_t)i;
+            *at = ++known;
+        }
+        numbers[i] = *at - 1;
+    }
     /* This loop is branch-free, because whether a key is new is hard to predict. */
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; !has_few_new && i < count; i++) {
         uint32_t *at = sql_is_null(keys, i) ? &a->null_number
                                             : &a->numbers[place_of(a, keys.values[i].integer)];
         uint32_t is_new = *at == 0;

@@ -37,7 +37,6 @@ struct lookup {
     uint32_t slots[SQL_LIMIT_BATCH_ROWS];  /* the entry at which the search for a row has stopped */
     uint16_t listed[SQL_LIMIT_BATCH_ROWS]; /* indexes into the arrays above, for the next loop */
     size_t listed_count;
-    uint8_t starts[SQL_LIMIT_BATCH_ROWS]; /* for each row of the batch: it starts a run */
     /* Rows that have hash entries, but whose keys are not stored yet. */
     uint32_t added[SQL_LIMIT_BATCH_ROWS];
     size_t added_count;
@@ -100,20 +99,20 @@ static struct sql_vector skip_rows(struct sql_vector v, size_t first)
 }
 
 /* Selects the rows to look up. Rows of one series and bucket are adjacent, so if equal keys form
- * long runs, only the first row of each run is selected. */
-static void select_rows(struct lookup *l, size_t first, size_t count)
+ * long runs, only the first row of each run is selected, and marked in 'starts'. */
+static void select_rows(struct lookup *l, size_t first, size_t count, uint8_t *starts)
 {
     size_t width = l->table->keys.width;
     size_t changes_max =
         count / (l->table->capacity > SMALL_CAPACITY_MAX ? LARGE_RUN_LENGTH_MIN : RUN_LENGTH_MIN);
     size_t most = 0;
-    memset(l->starts, 0, count);
+    memset(starts, 0, count);
     for (size_t k = 0; k < width && most <= changes_max; k++) {
         struct sql_vector v = skip_rows(l->keys[k], first);
         size_t changes = sql_loop_count_changes(v.values, count);
         most = changes > most ? changes : most;
         if (most <= changes_max && (changes > 0 || v.nulls != NULL)) {
-            sql_loop_mark_changes(v, count, l->starts);
+            sql_loop_mark_changes(v, count, starts);
         }
     }
     l->is_dense = most > changes_max;
@@ -122,8 +121,8 @@ static void select_rows(struct lookup *l, size_t first, size_t count)
         sql_loop_number_rows((uint32_t)first, count, l->rows);
         return;
     }
-    l->starts[0] = 1;
-    l->count = sql_loop_select_marked(l->starts, count, l->rows);
+    starts[0] = 1;
+    l->count = sql_loop_select_marked(starts, count, l->rows);
     for (size_t i = 0; first > 0 && i < l->count; i++) {
         l->rows[i] += (uint32_t)first;
     }
@@ -174,8 +173,12 @@ static inline struct text_words last_words(struct bytes text)
                                word_at(last, 4) << 32 | word_at(last - step, 4)};
 }
 
-static inline uint64_t hash_short_text(struct bytes text)
+static inline uint64_t hash_text(enum sql_type type, union sql_value value)
 {
+    struct bytes text = type == SQL_BPCHAR ? sql_unpadded(*value.text) : *value.text;
+    if (text.size > SHORT_TEXT_SIZE_MAX || type == SQL_JSONB) {
+        return sql_hash(type, value);
+    }
     uint64_t hash = text.size * 0x9e3779b97f4a7c15U;
     for (size_t at = 0; at + sizeof(struct text_words) < text.size;
          at += sizeof(struct text_words)) {
@@ -197,19 +200,19 @@ static void hash_texts(struct lookup *l, enum sql_type type, struct sql_vector v
 {
     const struct bytes *previous = NULL;
     uint64_t word = 0;
+    size_t repeat_count = 0;
     for (size_t i = 0, count = l->count; i < count; i++) {
         prefetch_text(v.values[l->rows[i]]);
+        repeat_count += (size_t)(v.values[l->rows[i]].text == previous);
+        previous = v.values[l->rows[i]].text;
     }
+    /* Unless most texts repeat, testing for that costs more than hashing them again. */
+    bool remembers = repeat_count > l->count / 2;
+    previous = NULL;
     for (size_t i = 0, count = l->count; i < count; i++) {
         const struct bytes *text = sql_is_null(v, l->rows[i]) ? NULL : v.values[l->rows[i]].text;
-        struct bytes bytes = text != NULL ? *text : (struct bytes){.size = SIZE_MAX};
-        bytes = type == SQL_BPCHAR && text != NULL ? sql_unpadded(bytes) : bytes;
-        if (bytes.size <= SHORT_TEXT_SIZE_MAX && type != SQL_JSONB) {
-            l->hashes[i] = mix(l->hashes[i], hash_short_text(bytes));
-            continue;
-        }
-        if (text != previous) {
-            word = text != NULL ? sql_hash(type, (union sql_value){.text = text}) : 0;
+        if (!remembers || text != previous) {
+            word = text != NULL ? hash_text(type, (union sql_value){.text = text}) : 0;
             previous = text;
         }
         l->hashes[i] = mix(l->hashes[i], word);
@@ -303,7 +306,7 @@ static void find_candidates(struct lookup *l)
 }
 
 /* Lists the rows whose number is from 'least' to 'greatest'. */
-static void list_rows(struct lookup *l, uint32_t least, uint32_t greatest)
+static void list_by_number(struct lookup *l, uint32_t least, uint32_t greatest)
 {
     size_t listed = 0;
     for (size_t i = 0, count = l->count; i < count; i++) {
@@ -469,7 +472,7 @@ static void find_batch(struct lookup *l, bool add)
     sql_charge(l->count * SQL_WORK_STEP * (stored->width + 1));
     hash_rows(l);
     find_candidates(l);
-    list_rows(l, 0, COLLIDED - 1);
+    list_by_number(l, 0, COLLIDED - 1);
     for (size_t k = 0; k < stored->width && l->listed_count > 0; k++) {
         compare_column(l, k);
     }
@@ -477,7 +480,7 @@ static void find_batch(struct lookup *l, bool add)
         return;
     }
     l->added_count = 0;
-    list_rows(l, COLLIDED, add ? SQL_NO_ROW : COLLIDED);
+    list_by_number(l, COLLIDED, add ? SQL_NO_ROW : COLLIDED);
     if (add) {
         add_listed(l);
         sql_rows_append(stored, l->keys, l->added, l->added_count);
@@ -610,7 +613,8 @@ static bool find_repeated(struct lookup *l, size_t count, bool add, uint32_t *nu
 
 static void find_hashed(struct lookup *l, size_t first, size_t count, bool add, uint32_t *numbers)
 {
-    select_rows(l, first, count);
+    uint8_t starts[SQL_LIMIT_BATCH_ROWS];
+    select_rows(l, first, count, starts);
     if (l->is_dense) {
         if (!find_repeated(l, count, add, numbers)) {
             find_rows(l, add, numbers);
@@ -619,7 +623,7 @@ static void find_hashed(struct lookup *l, size_t first, size_t count, bool add, 
     }
     find_batch(l, add);
     for (size_t row = 0, run_count = 0; row < count; row++) {
-        run_count += l->starts[row];
+        run_count += starts[row];
         numbers[first + row] = l->numbers[run_count - 1];
     }
 }

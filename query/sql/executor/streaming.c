@@ -45,17 +45,17 @@ const struct sql_operator_type sql_project_operator = {sizeof(struct sql_operato
 struct sql_selection sql_select_new_rows(struct sql_operator *op, struct sql_key_table *seen,
                                          const struct sql_vector *keys, size_t count)
 {
-    uint32_t *rows = sql_take(&op->scratch, count * sizeof *rows);
+    uint32_t *numbers = sql_take(&op->scratch, count * sizeof *numbers);
     size_t known = seen->keys.count;
-    size_t kept = 0;
-    sql_key_table_find(seen, keys, count, true, rows);
-    size_t end = seen->keys.count > known ? count : 0;
-    for (uint32_t i = 0; i < end; i++) {
-        bool is_new = rows[i] == known + kept;
-        rows[kept] = i;
-        kept += (size_t)is_new;
+    sql_key_table_find(seen, keys, count, true, numbers);
+    size_t added = seen->keys.count - known;
+    /* The first row of a new key is the last to write its place. Other keys share a spare one. */
+    uint32_t *rows = sql_take(&op->scratch, (added + 1) * sizeof *rows);
+    for (size_t i = added > 0 ? count : 0; i-- > 0;) {
+        size_t place = numbers[i] - known;
+        rows[place < added ? place : added] = (uint32_t)i;
     }
-    return (struct sql_selection){rows, kept};
+    return (struct sql_selection){rows, added};
 }
 
 struct limit {

@@ -2,7 +2,10 @@
 /* Finds the columns that the keys of an aggregation determine through a primary key.
  *
  * In GROUP BY id, name, all rows of an id have the same name. So the name is taken from the first row
- * of each group, and is neither hashed nor compared. */
+ * of each group, and is neither hashed nor compared.
+ *
+ * An old snapshot can show a deleted row beside the transaction's own row with the same key. The two
+ * then form one group, as in PostgreSQL. */
 #ifndef TIDEMARK_SQL_PLANNER_DEPENDENT_KEYS_H
 #define TIDEMARK_SQL_PLANNER_DEPENDENT_KEYS_H
 

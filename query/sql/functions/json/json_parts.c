@@ -43,14 +43,14 @@ static bool return_part(struct sql_call *call, struct bytes part)
 }
 
 /* These two take a part of the call's first argument. */
-static struct bytes field_of(const struct sql_call *call, struct bytes value, struct bytes key)
+static struct bytes field_of_part(const struct sql_call *call, struct bytes value, struct bytes key)
 {
     return call->types[0] == SQL_JSONB && sql_jsonb_is_plain(key)
                ? sql_jsonb_field(value, key)
                : sql_json_field(call->context, value, key);
 }
 
-static struct bytes item_of(const struct sql_call *call, struct bytes value, int64_t index)
+static struct bytes item_of_part(const struct sql_call *call, struct bytes value, int64_t index)
 {
     return call->types[0] == SQL_JSONB && index >= 0 ? sql_jsonb_item(value, (size_t)index)
                                                      : sql_json_item(value, index);
@@ -58,7 +58,7 @@ static struct bytes item_of(const struct sql_call *call, struct bytes value, int
 
 static bool field(struct sql_call *call)
 {
-    return return_part(call, field_of(call, sql_json_arg(call, 0), sql_text_arg(call, 1)));
+    return return_part(call, field_of_part(call, sql_json_arg(call, 0), sql_text_arg(call, 1)));
 }
 
 static bool item(struct sql_call *call)
@@ -68,7 +68,7 @@ static bool item(struct sql_call *call)
     /* In PostgreSQL a jsonb scalar is also an array of one item. */
     bool is_own_item = call->types[0] == SQL_JSONB && sql_json_kind_of(value) < SQL_JSON_ARRAY &&
                        (index == 0 || index == -1);
-    return return_part(call, is_own_item ? value : item_of(call, value, index));
+    return return_part(call, is_own_item ? value : item_of_part(call, value, index));
 }
 
 /* Extracts the value at a path, which is given as a text array or as the remaining arguments. */
@@ -84,8 +84,8 @@ static bool follow_path(struct sql_call *call)
         }
         int64_t index = 0;
         value = value.data[0] == '[' && sql_json_index(call->arena, *steps[i].text, &index)
-                    ? item_of(call, value, index)
-                    : field_of(call, value, *steps[i].text);
+                    ? item_of_part(call, value, index)
+                    : field_of_part(call, value, *steps[i].text);
     }
     return return_part(call, value);
 }
