@@ -41,7 +41,8 @@ static void add_block(struct random *r, struct rows *want, struct rows *got)
     }
     uint16_t kept[ROWS_MAX];
     bool has_all = random_chance(r, 1, 3);
-    struct block_choice choice = {has_all ? NULL : kept, 0, random_chance(r, 1, 2)};
+    struct block_choice choice = {.rows = has_all ? NULL : kept,
+                                  .shares_strings = random_chance(r, 1, 2)};
     for (size_t i = 0; i < rows.count; i++) {
         if (has_all || random_chance(r, 1, 3)) {
             kept[choice.count++] = (uint16_t)i;
