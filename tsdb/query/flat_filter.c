@@ -19,23 +19,46 @@ static bool has_few_entries(const struct flat_column *c, struct flat_rows rows, 
            c->entry_count / row_cost <= column_loops()->count_kept(keep, rows.count);
 }
 
+static inline bool holds_for_entry(const struct predicate *p, const struct flat_column *c,
+                                   size_t entry)
+{
+    bool is_negated = p->comparison == COMPARISON_NOT_EQUAL;
+    bool is_equality = is_negated || p->comparison == COMPARISON_EQUAL;
+    return is_equality && string_handle_size(c->entries[entry]) != p->text.size
+               ? is_negated
+               : predicate_holds_for_text(p, string_handle_text(c->heap, c->entries[entry]));
+}
+
+/* Fetches all codes first, so that the cache misses of scattered rows overlap. */
+static void filter_kept_entries(const struct predicate *p, const struct flat_column *c,
+                                struct flat_rows rows, uint8_t *keep)
+{
+    uint16_t listed[LIMIT_BLOCK_ROWS_MAX];
+    uint64_t codes[LIMIT_BLOCK_ROWS_MAX];
+    size_t count = column_loops()->list_kept(keep, rows.count, listed);
+    flat_column_words(c, (struct flat_rows){rows.first, listed, count}, codes);
+    for (size_t i = 0; i < count; i++) {
+        keep[listed[i]] = holds_for_entry(p, c, codes[i]);
+    }
+}
+
 static void filter_texts(const struct predicate *p, const struct flat_column *c,
                          struct flat_rows rows, uint8_t *keep)
 {
-    if (!has_few_entries(c, rows, keep, COMPARED_ROW_COST)) {
+    if (c->entry_count == 0) {
         for (size_t i = 0; i < rows.count; i++) {
             keep[i] =
                 keep[i] != 0 && predicate_holds_for_text(p, flat_column_text(c, rows.first + i));
         }
         return;
     }
+    if (!has_few_entries(c, rows, keep, COMPARED_ROW_COST)) {
+        filter_kept_entries(p, c, rows, keep);
+        return;
+    }
     uint8_t passes[LIMIT_BLOCK_ROWS_MAX];
-    bool is_negated = p->comparison == COMPARISON_NOT_EQUAL;
-    bool is_equality = is_negated || p->comparison == COMPARISON_EQUAL;
     for (size_t i = 0; i < c->entry_count; i++) {
-        passes[i] = is_equality && string_handle_size(c->entries[i]) != p->text.size
-                        ? is_negated
-                        : predicate_holds_for_text(p, string_handle_text(c->heap, c->entries[i]));
+        passes[i] = holds_for_entry(p, c, i);
     }
     flat_column_keep_entries(c, rows, passes, keep);
 }
@@ -60,6 +83,7 @@ void flat_filter_test(const struct predicate *p, const struct flat_column *c, st
                       uint8_t *keep)
 {
     CHECK(rows.listed == NULL);
+    CHECK(rows.count <= LIMIT_BLOCK_ROWS_MAX);
     bool wants_null = p->comparison == COMPARISON_IS_NULL;
     flat_column_keep_nulls(c, rows, wants_null, keep);
     if (!wants_null && p->comparison != COMPARISON_IS_NOT_NULL) {

@@ -14,6 +14,7 @@ enum {
     TEXTS_MAX = 200,
     SAMPLE_ROWS = 32, /* if nearly all of the first rows differ, no more are compared */
     SAMPLE_TEXTS_MAX = 30,
+    SPARSE_ENTRIES = 4, /* with more entries for each row, the processor cannot predict the reads */
 };
 
 struct known_texts {
@@ -90,6 +91,10 @@ const union sql_value *sql_scan_coded_texts(struct sql_arena *a, const struct ba
             struct bytes *text = &texts[shares ? codes[row] : row];
             *text = string_handle_text(own.heap, own.handles[codes[row]]);
             values[row].text = text;
+            if (count < own.count / SPARSE_ENTRIES) {
+                __builtin_prefetch(text->data);
+                __builtin_prefetch(text->data + text->size);
+            }
         }
         return values;
     }
