@@ -8,6 +8,20 @@
 
 enum { SEARCH_LANES = 64 };
 
+/* The first marked offset at which the text has all the wanted bytes, or SIZE_MAX. */
+static inline size_t confirm_hits(const uint8_t *text, struct bytes wanted, const uint8_t *hits)
+{
+    for (size_t word = 0; word < SEARCH_LANES; word += sizeof(uint64_t)) {
+        for (uint64_t bits = bytes_get_u64(hits + word); bits != 0; bits &= bits - 1) {
+            size_t i = word + (size_t)__builtin_ctzll(bits) / 8;
+            if (memcmp(text + i, wanted.data, wanted.size) == 0) {
+                return i;
+            }
+        }
+    }
+    return SIZE_MAX;
+}
+
 __attribute__((always_inline)) static inline size_t search_lanes(struct bytes text,
                                                                  struct bytes wanted)
 {
@@ -23,13 +37,9 @@ __attribute__((always_inline)) static inline size_t search_lanes(struct bytes te
             hits[i] = (t[i] == w[0]) & (t[i + middle] == w[middle]) & (t[i + last] == w[last]);
             any |= hits[i];
         }
-        for (size_t word = 0; any != 0 && word < SEARCH_LANES; word += sizeof(uint64_t)) {
-            for (uint64_t bits = bytes_get_u64(hits + word); bits != 0; bits &= bits - 1) {
-                size_t i = word + (size_t)__builtin_ctzll(bits) / 8;
-                if (memcmp(t + i, w, last) == 0) {
-                    return at + i;
-                }
-            }
+        size_t found = any != 0 ? confirm_hits(t, wanted, hits) : SIZE_MAX;
+        if (found != SIZE_MAX) {
+            return at + found;
         }
     }
     for (; at + last < text.size; at++) {

@@ -220,8 +220,8 @@ static enum err_code append_bundle(struct rows *out, const struct open_block *b,
                : code;
 }
 
-static enum err_code append_column(struct rows *out, const struct open_block *b, uint32_t id,
-                                   struct err *e)
+static enum err_code append_block_column(struct rows *out, const struct open_block *b, uint32_t id,
+                                         struct err *e)
 {
     static const struct block_choice all = {.shares_strings = true, .shares_long_strings = true};
     const struct block_header *h = &b->header;
@@ -250,7 +250,7 @@ static enum err_code decode_group(struct row_group_reader *r, uint32_t id, enum 
     r->rows.columns[0].type = type;
     for (size_t i = 0; i < r->open_count && code == ERR_OK; i++) {
         const struct open_block *b = &r->blocks[i];
-        code = (b->bundle != NULL ? append_bundle : append_column)(&r->rows, b, id, e);
+        code = (b->bundle != NULL ? append_bundle : append_block_column)(&r->rows, b, id, e);
         code = part_note_read(r->part, &b->item, code, e);
     }
     CHECK(code != ERR_OK || r->rows.count == r->group->row_count);

@@ -105,7 +105,7 @@ static void list_table_parts(struct source_list *l)
     }
 }
 
-static void list_memory(struct source_list *l)
+static void list_memory_rows(struct source_list *l)
 {
     struct series_span rest = {0};
     for (size_t i = 0; i < l->series.series_count; i++) {
@@ -217,7 +217,7 @@ struct source_list *source_list_open(const struct tsdb_view *v, const struct sca
         source_list_close(l);
         return NULL;
     }
-    list_memory(l);
+    list_memory_rows(l);
     assign_positions(l);
     return l;
 }

@@ -10,11 +10,11 @@ enum {
     UNTESTED_BATCHES = 15,
 };
 
-static bool reads_column(struct sql_list expressions, const struct sql_expr *column)
+static bool mention_column(struct sql_list expressions, const struct sql_expr *column)
 {
     for (uint32_t i = 0; i < expressions.count; i++) {
         const struct sql_expr *e = expressions.items[i];
-        if (e->kind == SQL_EXPR_COLUMN ? e->id == column->id : reads_column(e->args, column)) {
+        if (e->kind == SQL_EXPR_COLUMN ? e->id == column->id : mention_column(e->args, column)) {
             return true;
         }
     }
@@ -25,7 +25,7 @@ struct sql_list sql_early_columns(struct sql_operator *op)
 {
     struct sql_list early = {0};
     for (uint32_t i = 0; i < op->plan->columns.count; i++) {
-        if (reads_column(op->plan->scan.unordered.conditions, op->plan->columns.items[i])) {
+        if (mention_column(op->plan->scan.unordered.conditions, op->plan->columns.items[i])) {
             sql_list_add(&op->arena, &early, op->plan->columns.items[i]);
         }
     }
