@@ -55,8 +55,9 @@ struct row_group_reader {
     size_t open_count;
     /* Scratch space. */
     struct index_cursor cursor;
-    struct buf bytes;
-    struct rows rows; /* one column, whose place and type change */
+    struct buf bytes;        /* the small blocks, and the head of a large one */
+    struct buf column_bytes; /* one column of a large block */
+    struct rows rows;        /* one column, whose place and type change */
 };
 
 struct row_group_reader *row_group_reader_open(struct part_cache *cache, const struct table *t,
@@ -96,6 +97,7 @@ void row_group_reader_close(struct row_group_reader *r)
     leave_group(r);
     index_cursor_deinit(&r->cursor);
     buf_deinit(&r->bytes);
+    buf_deinit(&r->column_bytes);
     rows_deinit(&r->rows);
     mem_free(r->stripes);
     mem_free(r);
@@ -103,7 +105,8 @@ void row_group_reader_close(struct row_group_reader *r)
 
 size_t row_group_reader_size(const struct row_group_reader *r)
 {
-    return sizeof *r + r->stripes_size + r->bytes.capacity + rows_size(&r->rows);
+    return sizeof *r + r->stripes_size + r->bytes.capacity + r->column_bytes.capacity +
+           rows_size(&r->rows);
 }
 
 void row_group_reader_move(struct row_group_reader *r, struct part *p, const struct row_group *g)
@@ -140,7 +143,7 @@ static void free_plain_item(struct cached *item)
 
 /* --- blocks --- */
 
-/* Unlike part_block_input(), it reads nothing beyond a column: most columns are not wanted. */
+/* Unlike part_block_input(), it reads little beyond the head of a large block. */
 static enum err_code load_exactly(void *context, size_t from, size_t to, struct err *e)
 {
     struct open_block *b = context;
@@ -173,6 +176,9 @@ static enum err_code open_heads(struct row_group_reader *r, struct err *e)
     if (r->open_count > 0) {
         return ERR_OK;
     }
+    if (r->bytes.capacity < r->group->size) {
+        buf_deinit(&r->bytes); /* growing would copy it, and so touch all its pages */
+    }
     buf_reset(&r->bytes);
     uint8_t *data = buf_extend(&r->bytes, r->group->size);
     enum err_code code = ERR_OK;
@@ -181,9 +187,9 @@ static enum err_code open_heads(struct row_group_reader *r, struct err *e)
         *b = (struct open_block){.file = r->index->file->file, .data = data + at};
         code = part_index_item(r->index, &r->cursor, r->group->first + i, &b->item, e);
         if (code == ERR_OK) {
-            at += b->item.size;
-            CHECK(at <= r->group->size);
+            CHECK(at + b->item.size <= r->group->size);
             code = open_head(r, b, e);
+            at += b->loaded_size == b->item.size ? b->item.size : 0;
         }
         code = part_note_read(r->part, &b->item, code, e);
     }
@@ -220,14 +226,40 @@ static enum err_code append_bundle(struct rows *out, const struct open_block *b,
                : code;
 }
 
-static enum err_code append_block_column(struct rows *out, const struct open_block *b, uint32_t id,
-                                         struct err *e)
+/* Loads and verifies a column. That of a large block moves to the start of a buffer, because touching
+ * a new page costs more than the read. */
+static enum err_code fetch_column(struct row_group_reader *r, const struct open_block *b,
+                                  struct block_column *c, struct err *e)
+{
+    if (b->loaded_size == b->item.size) {
+        return block_column_load(&b->input, &b->header, c, e);
+    }
+    uint64_t offset = b->item.offset + (uint64_t)(c->nulls.data - b->data);
+    size_t size = c->nulls.size + c->data.size;
+    buf_reset(&r->column_bytes);
+    uint8_t *data = buf_extend(&r->column_bytes, size + 1); /* never NULL */
+    c->nulls.data = data;
+    c->data.data = data + c->nulls.size;
+    const struct block_input in = {.block = bytes_of(data, size)};
+    enum err_code code = file_read_exact(b->file, offset, data, size, e);
+    return code == ERR_OK ? block_column_load(&in, &b->header, c, e) : code;
+}
+
+static enum err_code append_block_column(struct row_group_reader *r, const struct open_block *b,
+                                         uint32_t id, struct err *e)
 {
     static const struct block_choice all = {.shares_strings = true, .shares_long_strings = true};
     const struct block_header *h = &b->header;
     bool is_own_time = id == SHARED_TIME_ID && b->item.table_id == 0;
     const struct block_column *c = block_find_column(h, b->columns, is_own_time ? 0 : id);
-    enum err_code code = c != NULL ? block_column_load(&b->input, h, c, e) : ERR_OK;
+    struct rows *out = &r->rows;
+    struct block_column loaded;
+    enum err_code code = ERR_OK;
+    if (c != NULL) {
+        loaded = *c;
+        c = &loaded;
+        code = fetch_column(r, b, &loaded, e);
+    }
     if (code == ERR_OK && is_own_time) {
         code = block_column_times(h, c, &all, out, e);
         memcpy(out->columns[0].words + out->count, out->times + out->count,
@@ -250,7 +282,8 @@ static enum err_code decode_group(struct row_group_reader *r, uint32_t id, enum 
     r->rows.columns[0].type = type;
     for (size_t i = 0; i < r->open_count && code == ERR_OK; i++) {
         const struct open_block *b = &r->blocks[i];
-        code = (b->bundle != NULL ? append_bundle : append_block_column)(&r->rows, b, id, e);
+        code = b->bundle != NULL ? append_bundle(&r->rows, b, id, e)
+                                 : append_block_column(r, b, id, e);
         code = part_note_read(r->part, &b->item, code, e);
     }
     CHECK(code != ERR_OK || r->rows.count == r->group->row_count);
