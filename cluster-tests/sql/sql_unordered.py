@@ -34,6 +34,9 @@ SHAPES = [
 QUERIES = [
     *(shape.format(condition) for shape in SHAPES for condition in FILTERS),
     "SELECT id FROM e WHERE site = 1 AND n > 3 ORDER BY ts DESC LIMIT 1",
+    "SELECT count(DISTINCT site), max(ts) FROM e WHERE n = 11",
+    "SELECT site, max(ts) FROM e WHERE kind = 'k2' GROUP BY 1 ORDER BY 2, 1",
+    "SELECT ts FROM e WHERE n = 11 ORDER BY ts",
     "SELECT count(*) FROM (SELECT FROM e ORDER BY ts FETCH FIRST 1 ROW WITH TIES) s",
     "SELECT md5(string_agg(id::text, '')), first(id, ts) FROM e WHERE n > 3",
     "SELECT count(*), sum(e.n) FROM e JOIN other o USING (id) WHERE o.n = 3",

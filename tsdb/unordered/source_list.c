@@ -48,7 +48,7 @@ static bool needs_no_order(const struct scan_request *r)
 {
     bool needs_none = r->unordered != NULL && r->order == SCAN_BY_SERIES && r->rollup == NULL &&
                       r->limit == UINT64_MAX && !r->count_only && !r->series_only && !r->empty &&
-                      (!r->newest || ranks_by_time(r));
+                      (!r->newest || ranks_by_time(r) || r->predicate_count > 0);
     for (size_t i = 0; i < r->aggregate_count && needs_none; i++) {
         const struct aggregate *a = &r->aggregates[i];
         needs_none = a->partial && a->function <= AGGREGATE_MAX && !aggregate_has_string(a);
@@ -67,7 +67,12 @@ static bool selects_enough(const struct source_list *l)
     if (r->newest && r->predicate_count == 0 && count <= LOOKED_UP_SERIES_MAX) {
         return false;
     }
-    if (count >= series_set_total(r->table->series) / SPARSE_SHARE) {
+    /* A search from the end of a long series may stop early. */
+    if (r->newest && !ranks_by_time(r) && l->row_count / LIMIT_BLOCK_ROWS_MAX > count) {
+        return false;
+    }
+    size_t share = count <= LOOKED_UP_SERIES_MAX ? SPARSE_SHARE : SPARSE_SHARE * SPARSE_SHARE;
+    if (count >= series_set_total(r->table->series) / share) {
         return true;
     }
     struct series_span x = {0};
@@ -204,10 +209,11 @@ struct source_list *source_list_open(const struct tsdb_view *v, const struct sca
         return NULL;
     }
     struct source_list *l = mem_zalloc(sizeof *l);
-    *l = (struct source_list){.view = v,
-                              .request = r,
-                              .from = from,
-                              .goes_backward = ranks_by_time(r) && r->unordered->top.is_descending};
+    *l = (struct source_list){
+        .view = v,
+        .request = r,
+        .from = from,
+        .goes_backward = r->newest || (ranks_by_time(r) && r->unordered->top.is_descending)};
     list_table_parts(l);
     bool suits = source_list_suits(r->table, is_needed ? UINT64_MAX : l->row_count, r->rows_min);
     if (suits) {

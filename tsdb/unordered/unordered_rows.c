@@ -108,8 +108,9 @@ static enum err_code put_chosen(struct unordered_rows *s, size_t column_end,
 }
 
 /* Of the rows of one series and time, the newest is the one that was written last. */
-static enum err_code keep_last_rows(struct unordered_rows *s, uint16_t *kept, struct err *e)
+static enum err_code keep_last_rows(struct unordered_rows *s, struct err *e)
 {
+    uint16_t kept[LIMIT_BLOCK_ROWS_MAX];
     const struct chosen_series *chosen = NULL;
     enum err_code code = row_choice_series(s->choice, &chosen, e);
     size_t count = 0;
@@ -137,7 +138,7 @@ static enum err_code keep_top(struct unordered_rows *s, struct err *e)
     if (s->top.wanted.column == 0) {
         top_bound_narrow(&s->top, &c->cursor.from, &c->cursor.until);
     }
-    return s->list->request->newest ? keep_last_rows(s, kept, e) : ERR_OK;
+    return ERR_OK;
 }
 
 enum err_code unordered_rows_complete(struct unordered_rows *s, const uint16_t *kept, size_t count,
@@ -145,6 +146,9 @@ enum err_code unordered_rows_complete(struct unordered_rows *s, const uint16_t *
 {
     row_choice_narrow(s->choice, kept, count);
     enum err_code code = keep_top(s, e);
+    if (code == ERR_OK && s->list->request->newest && s->choice->rows.count > 0) {
+        code = keep_last_rows(s, e);
+    }
     if (s->choice->rows.count != out->batch.row_count) {
         batch_builder_clear(out);
     }

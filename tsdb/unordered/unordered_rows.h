@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The unordered scan of rows (struct query_unordered). A batch has the chosen rows of one row group,
- * and borrows their strings from the column cache.
+ * and borrows their strings from the column cache. A request for the newest rows gets the last row of each series in each row group, and its caller picks among them.
  *
  * The functions implement those of scan.h with similar names. One thread at a time, except in
  * unordered_rows_read_partition(). The list must outlive every call but the close. */

@@ -3,11 +3,8 @@
  * them which rows the filter and the sort above will drop. */
 #include "sql/planner/joins/sql_statistics.h"
 #include "sql/planner/push_down.h"
-#include "tsdb/catalog/series.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/query/series_span.h"
-
-enum { LONG_SERIES_ROWS = 16 * 1024 };
 
 enum order_freedom {
     ORDER_MATTERS,
@@ -128,15 +125,10 @@ bool sql_groups_need_no_order(struct sql_program *p, const struct sql_plan *aggr
 {
     struct sql_plan *input = skip_projections(aggregation->left);
     struct sql_plan *scan = input->kind == SQL_PLAN_FILTER ? input->left : input;
-    const struct table *t = scan->scan.table;
-    if (!may_be_unordered(p, scan) || scan->scan.newest || !aggregates_in_any_order(aggregation) ||
-        !is_faster_unordered(p, t)) {
-        return false;
-    }
-    /* Long series have many time buckets, which an order by series keeps out of memory. */
-    return aggregation->buckets.count + scan->scan.buckets.count == 0 ||
-           sql_statistics_rows(p->statistics, t) / (double)LONG_SERIES_ROWS <
-               (double)series_set_total(t->series);
+    /* Each series may have many time buckets, which an order by series keeps out of memory. */
+    return may_be_unordered(p, scan) && !scan->scan.newest &&
+           aggregation->buckets.count + scan->scan.buckets.count == 0 &&
+           aggregates_in_any_order(aggregation) && is_faster_unordered(p, scan->scan.table);
 }
 
 bool sql_sorts_few_rows(struct sql_program *p, struct sql_plan *scan)
