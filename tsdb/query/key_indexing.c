@@ -16,8 +16,6 @@ enum {
     BATCH_ROWS = 32 * 1024, /* rows between two checks for cancellation; a few milliseconds */
     CODE_HASH_BITS = 36,    /* in the code of an integer with further fields */
     INDEXED_ROW_COST = 16,  /* indexing a row costs up to as much as scanning this many */
-    /* A key that is missed twice is in regular use, which is worth a wait for so many rows. */
-    AWAITED_ROWS_MAX = 8 * 1000 * 1000,
 };
 
 /* --- mapping keys to 64-bit codes --- */
@@ -408,8 +406,7 @@ bool key_indexes_defer(const struct key_subject *s)
     /* The scans together cost no more than the build that they avoid. */
     uint64_t scans_max = missing_count * INDEXED_ROW_COST / row_count;
     return scans_max > 0 && fast_path_take(FAST_PATH_DEFERRED_INDEXES) &&
-           key_cache_add_demand(cache, &columns) <=
-               (missing_count > AWAITED_ROWS_MAX ? scans_max : 1);
+           key_cache_add_demand(cache, &columns) <= scans_max;
 }
 
 enum err_code key_indexes_init(struct key_indexes *x, const struct key_subject *s, struct err *e)

@@ -141,8 +141,9 @@ TEST(key_paging, the_first_lookup_scans_and_leaves_a_large_index_to_the_backgrou
     EXPECT_UINT(count_of(&f, "name", 5), MANY / 100 - 1);
     EXPECT(!key_paging_has_demand(f.db));
 
-    /* Without the background, a later lookup builds the index. */
-    for (size_t index_count = 1; index_count <= 2; index_count++) {
+    /* Without the background, the 17th lookup builds the index. */
+    for (size_t lookup = 1; lookup <= 17; lookup++) {
+        size_t index_count = lookup < 17 ? 1 : 2;
         EXPECT_UINT(count_of(&f, "id", 6), 1);
         EXPECT_UINT(tsdb_key_cache_size(f.db), index_count * key_cache_index_size(MANY));
     }

@@ -225,7 +225,7 @@ TEST(tsdb, a_part_of_version_1_is_refused)
     REQUIRE_OK(io_replace_file(fake_disk_io(disk), "/", name, buf_bytes(&old), &e));
     EXPECT_ERR(part_open(fake_disk_io(disk), "/", &info, &p, &e), ERR_UNSUPPORTED);
     EXPECT_STR(e.text, "part part-687caf39afa4cd63057a307dae8ef4ac: format version 1, "
-                       "this program knows 3 to 6");
+                       "this program knows 3 to 7");
     buf_deinit(&old);
     fake_disk_destroy(disk);
 }
