@@ -24,6 +24,7 @@ from versus_states import Stored, measure_states
 
 BY_SITE, BY_TIME = "site, day, user_id, ts, hit_id", "ts, hit_id"
 TARGET_WEB, TARGET_ORDERS, TARGET_COPY, TARGET_WEB_DISK = 0.7, 0.4, 1.5, 0.8
+TARGETS_FIRST = (1.0, 4.0)
 SECONDS_PER_SCALE = 60  # after which a query counts as unfinished
 MIB = 1 << 20
 
@@ -88,7 +89,8 @@ def measure_queries(report: Report, title: str, subject: Subject, stored: Stored
                    statistics.geometric_mean(ratio[unit] for ratio in ratios.values()),
                    target=TARGET_ORDERS if title == "orders" else TARGET_WEB, at_most=True)
     if not options.warm_only:
-        measure_states(report, stored, {name: subject.queries[name] for name in ratios}, unit)
+        measure_states(report, stored, {name: subject.queries[name] for name in ratios}, unit,
+                       TARGETS_FIRST)
 
 
 def all_subjects(scale: float) -> dict[str, Subject]:

@@ -93,7 +93,9 @@ class Passes:
                     yield name, ours, theirs
 
 
-def measure_states(report: Report, stored: Stored, queries: dict[str, str], unit: str) -> None:
+def measure_states(report: Report, stored: Stored, queries: dict[str, str], unit: str,
+                   first_targets: tuple[float, float] | None = None) -> None:
+    """The targets are for the mean of the first runs, and for each."""
     if not queries:
         return
     node = SqlCluster(stored.programs)
@@ -105,9 +107,10 @@ def measure_states(report: Report, stored: Stored, queries: dict[str, str], unit
         for state, run in ("first run", passes.first_runs), ("while rows arrive", passes.arrivals):
             progress(f"asking both sides: {state}")
             ratios = []
+            mean, each = first_targets if first_targets and state == "first run" else (None, None)
             for name, ours, theirs in run():
-                report.add(f"{state}: {name}", unit, ours, theirs, "DuckDB")
+                report.add(f"{state}: {name}", unit, ours, theirs, "DuckDB", each, at_most=True)
                 ratios.append(ours / theirs)
             if ratios:
                 report.add(f"{state}: geometric mean of {len(ratios)} queries", "times DuckDB's",
-                           statistics.geometric_mean(ratios))
+                           statistics.geometric_mean(ratios), target=mean, at_most=True)

@@ -150,7 +150,7 @@ PARTS = [
              *(model(1.5, 4, "release", f"--mode {mode}") for mode in MODES),
              compare(4, "release", {
                  **{(name, mode): 204 for name in ("Random", "Scans") for mode in MODES},
-                 **{(name, "parallel"): 504 for name in JOINS}, ("Events", ""): 504})]),
+                 **{(name, "parallel"): 504 for name in (*JOINS, "Events")}})]),
     Part("cold", "the model test with old parts in a bucket", build("dev", PROGRAMS), [
         model(3, 4, "dev", "--tier")]),
     Part("ended", "the model test and the simulator with series that all retire",
