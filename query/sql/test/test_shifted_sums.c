@@ -13,8 +13,8 @@ TEST(shifted_sums, each_integer_type_gives_the_sums_as_written)
         "SELECT count(DISTINCT n), min(n) FILTER (WHERE n > 9), sum(n + 5000000000), sum(n + 1 - "
         "8), "
         "sum(n + NULL), sum(7 - n), sum(DISTINCT n + 1) FROM (SELECT x::int2 FROM m) t (n)",
-        "SELECT k, (SELECT sum(i + 1) + sum(i + 2) + sum(i + 3) FROM m WHERE i <> k) "
-        "FROM generate_series(1, 3) k",
+        ("SELECT k, (SELECT sum(i + 1) + sum(i + 2) + sum(i + 3) FROM m WHERE i <> k) "
+         "FROM generate_series(1, 3) k"),
     };
     struct sql_fixture f;
     open_with_series(&f, 500);
