@@ -93,6 +93,16 @@ class Unordered(unittest.TestCase):
     def test_a_table_without_tags(self):
         self.compare("")
 
+    def test_scans_of_text_that_compresses_well_fit_into_a_small_node(self):
+        with SqlCluster(PROGRAMS, flags=["--test-parallel", "--memory=128MiB"]) as node:
+            rows = "'2026-01-01', i % 30, i, 1, repeat('at Frame.call ', 700) || i"
+            node.psql(create("e", ", tsdb.segmentby = 'site'") + "ALTER TABLE e ADD trace text;"
+                      + "".join(insert(i + 1, i + 300, rows) for i in range(0, 2100, 300))
+                      + "CHECKPOINT")
+            cursors = (f"DECLARE c{i} CURSOR FOR SELECT left(trace, 2) FROM e WHERE n = 1;"
+                       f"FETCH c{i};" for i in range(16))
+            self.assertEqual(node.psql(f"BEGIN; {''.join(cursors)} END").split(), ["at"] * 16)
+
 
 if __name__ == "__main__":
     unittest.main()

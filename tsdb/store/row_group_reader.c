@@ -306,6 +306,9 @@ static enum err_code hold_stripe(struct row_group_reader *r, size_t column, stru
         }
         struct flat_column flat;
         flat_column_init_coded(&flat, &r->rows, r->rows.columns);
+        if (r->rows.heap.size > ROWS_HEAP_SIZE / 2) { /* the column has a copy */
+            buf_deinit(&r->rows.heap);
+        }
         uint64_t kind = r->table->id << 32 | (r->count <= SEPARATE_COLUMNS_MAX ? c->id : 0);
         s = stripe_keep(&r->user, stripe_new(key, &flat, &(struct stripe_layout){0}), kind, false);
     }

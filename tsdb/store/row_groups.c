@@ -4,13 +4,18 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/memory_pool.h"
 #include "tsdb/catalog/active_series.h"
 
-enum { JOINED_SIZE_MAX = 2 * LIMIT_MIB };
+enum {
+    JOINED_SIZE_MAX = 2 * LIMIT_MIB,
+    GROUPS_IN_BUDGET = 256, /* the node's memory holds the strings of at least so many groups */
+};
 
 struct group_lister {
     const struct table *table;
     bool is_alone; /* the part has no other table */
+    size_t joined_max;
     struct index_cursor cursor;
     struct row_groups *list;
     size_t capacity;
@@ -23,12 +28,26 @@ static void free_row_groups(struct cached *item)
     mem_free(item);
 }
 
+/* The encoded size of a block does not show how large its strings are. */
+static size_t joined_blocks_max(const struct table *t)
+{
+    bool has_strings = false;
+    for (size_t i = 1; i < t->column_count; i++) {
+        has_strings |= value_is_long(t->columns[i].type);
+    }
+    uint64_t budget = memory_pool_budget();
+    uint64_t count = budget / GROUPS_IN_BUDGET / rows_block_heap_max(t);
+    return has_strings && budget > 0 && count < ROW_GROUP_BLOCKS_MAX ? (size_t)count
+                                                                     : ROW_GROUP_BLOCKS_MAX;
+}
+
 /* A block that is followed by another of its series is full, if only of strings. */
-static bool can_join(const struct table *t, const struct row_group *g, const struct row_group *next)
+static bool can_join(const struct group_lister *l, const struct row_group *g,
+                     const struct row_group *next)
 {
     return g->is_shared == next->is_shared && g->first + g->block_count == next->first &&
-           g->series_last < next->series_first && g->block_count < ROW_GROUP_BLOCKS_MAX &&
-           g->row_count + next->row_count <= rows_block_max(t) &&
+           g->series_last < next->series_first && g->block_count < l->joined_max &&
+           g->row_count + next->row_count <= rows_block_max(l->table) &&
            (uint64_t)g->size + next->size <= JOINED_SIZE_MAX;
 }
 
@@ -46,7 +65,7 @@ static void list_block(struct group_lister *l, const struct part_block *b, size_
                                    .series_last = b->table_id != 0 ? b->series_last : b->series_id};
     struct row_group *g = list->count > 0 ? &list->items[list->count - 1] : NULL;
     l->row_count += b->row_count;
-    if (g == NULL || !can_join(l->table, g, &next)) {
+    if (g == NULL || !can_join(l, g, &next)) {
         list->items = mem_grow(list->items, &l->capacity, list->count + 1, sizeof next);
         list->items[list->count++] = next;
         return;
@@ -97,7 +116,10 @@ struct row_groups *row_groups_open(struct part_cache *cache, const struct part *
     const struct extent *extent = extents_find(part_extents(p), t->id);
     CHECK(extent != NULL);
     list = mem_zalloc(sizeof *list);
-    struct group_lister l = {.table = t, .is_alone = part_extents(p)->count == 1, .list = list};
+    struct group_lister l = {.table = t,
+                             .is_alone = part_extents(p)->count == 1,
+                             .joined_max = joined_blocks_max(t),
+                             .list = list};
     bool is_readable = x != NULL && list_index(&l, &x->own) && list_index(&l, &x->shared);
     index_cursor_deinit(&l.cursor);
     if (!is_readable || l.row_count != extent->row_count) {

@@ -144,12 +144,13 @@ bool sql_sorts_few_rows(struct sql_program *p, struct sql_plan *scan)
     return has_equality && may_be_unordered(p, scan) && is_faster_unordered(p, t);
 }
 
+/* For many rows, the heap of the bound costs more than it saves the sort. */
 static bool exceeds_top(const struct sql_expr *e)
 {
-    return e != NULL &&
-           ((e->traits & SQL_HAS_OUTER) != 0 ||
-            (e->kind == SQL_EXPR_CONSTANT &&
-             (e->constant.null || e->constant.value.integer > QUERY_TOP_COUNT_MAX / 2)));
+    enum { BOUNDED_ROWS_MAX = 10 * 1000 };
+    return e != NULL && ((e->traits & SQL_HAS_OUTER) != 0 ||
+                         (e->kind == SQL_EXPR_CONSTANT &&
+                          (e->constant.null || e->constant.value.integer > BOUNDED_ROWS_MAX)));
 }
 
 bool sql_push_sort_bound(struct sql_program *p, const struct sql_plan *sort)
