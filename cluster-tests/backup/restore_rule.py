@@ -13,6 +13,8 @@ from restore_statement import FLAGS, HYPERTABLE, PROGRAMS, PURGE, Case
 
 METERS = ("CREATE TABLE t (ts timestamptz, v int, w int) TAGS (k text NOT NULL, g text)"
           " PRIMARY TAGS (k)")
+KEYLESS = "CREATE TABLE t (ts timestamptz, v int, w int, k text)"
+ONE = "INSERT INTO t (ts, k) VALUES ('epoch', '{}')"
 KEEP = "ALTER TABLE t KEEP ROWS FOR 100y, 1h FOREVER"
 VIEW = ("CREATE MATERIALIZED VIEW hours AS SELECT time_bucket('1h', ts), k, sum(v) FROM t"
         " GROUP BY 1, 2")
@@ -209,6 +211,45 @@ class Rows(RuleCase):
             backup = self.saved()
             self.sql("UPDATE t SET k = 'b'", *loss, fill("b"))
             self.assertEqual(self.restore(backup), {"t": (False, 72, 0)})
+
+    def test_updates_of_new_rows_do_not_prevent_a_restore(self):
+        for create in METERS, KEYLESS, KEYLESS.replace(")", ", PRIMARY KEY (k))"):
+            losses = [["TRUNCATE t"], ["DROP TABLE t", create], ["DELETE FROM t WHERE k = 'a'"]]
+            for loss in losses[:2] if create == METERS else losses:
+                self.sql("DROP TABLE IF EXISTS t", create, ONE.format("a"))
+                backup = self.saved()
+                self.sql(*loss, ONE.format("b"), "UPDATE t SET k = 'c'")
+                self.assertEqual(self.restore(backup), {"t": (False, 1, 0)})
+
+    def test_updates_of_rows_that_came_back_prevent_a_restore(self):
+        for create, by_hand in itertools.product((METERS, KEYLESS), (False, True)):
+            self.sql("DROP TABLE IF EXISTS t", create, fill("a"))
+            backup = self.saved()
+            self.sql("TRUNCATE t", fill("a") if by_hand else f"RESTORE {backup}",
+                     "UPDATE t SET k = 'b'" + " WHERE ts = 'epoch'" * by_hand)
+            self.refuses("55000", backup, "(no key|rows twice)")
+
+    def test_an_update_of_one_of_two_equal_rows_is_noticed(self):
+        self.sql("CREATE TABLE t AS SELECT generate_series(1, 2) AS id, 1 AS n")
+        backup = self.saved()
+        self.sql("UPDATE t SET n = 2 WHERE id = 1", "ALTER TABLE t DROP id")
+        self.refuses("55000", backup, "no key")
+
+    def test_a_moved_row_that_has_expired_is_not_counted_twice(self):
+        for summary in KEEP, VIEW:
+            self.sql("DROP TABLE IF EXISTS t", METERS, summary, fill("a"))
+            backup = self.saved()
+            self.sql("UPDATE t SET k = 'b' WHERE ts = 'epoch'", PURGE.format(2))
+            self.refuses("55000", backup, "rows twice")
+
+    def test_a_refusal_after_an_update_names_the_earlier_loss(self):
+        self.sql(*PAIRS)
+        self.mistake("TRUNCATE t")
+        source = f"FROM CHECKPOINT {max(row[0] for row in self.sql('SHOW CHECKPOINTS'))}"
+        self.sql("INSERT INTO t VALUES (99)")
+        self.mistake("UPDATE t SET a = 'x'")
+        self.fails("55000", "RESTORE TABLE t", f"{source} for the rows")
+        self.assertEqual(self.restore(f"TABLE t {source}"), {"t": (False, 20, 0)})
 
     def test_two_sources_do_not_bring_two_versions_of_a_row(self):
         for loss, order in itertools.product(("TRUNCATE t", "DROP TABLE t"), (1, -1)):

@@ -40,6 +40,7 @@ const char *kept_kind_text(enum kept_kind kind)
         [KEPT_EDITED] = "edited",
         [KEPT_MOVED] = "moved",
         [KEPT_RENAMED] = "renamed",
+        [KEPT_REFILLED] = "refilled",
     };
     CHECK(kind < KEPT_KIND_COUNT);
     return texts[kind];

@@ -41,6 +41,8 @@ enum kept_kind {
     KEPT_EDITED,  /* rows got other values */
     KEPT_MOVED,   /* rows got another key, series or time */
     KEPT_RENAMED, /* 'name' is a former one of a table, or of the field with that origin */
+    /* RESTORE has added rows. It logs a CONTROL_ANNOUNCE_IMPORT with the lineage as 'table_id'. */
+    KEPT_REFILLED,
     KEPT_KIND_COUNT
 };
 

@@ -387,7 +387,7 @@ static void search_import(struct search *s, struct bytes body)
     const struct catalog *catalog = s->before->catalog;
     struct table_control k;
     if (table_control_read(body, &k, NULL) != ERR_OK || k.action != CONTROL_ANNOUNCE_IMPORT ||
-        catalog_cluster_version(catalog) < CLUSTER_VERSION_6) {
+        k.table_id != 0 || catalog_cluster_version(catalog) < CLUSTER_VERSION_6) {
         return;
     }
     struct table_range range = catalog_tables_of(catalog, k.database);

@@ -3,6 +3,7 @@
 #include "tsdb/kept/kept_search.h"
 
 #include "proto/row_change.h"
+#include "proto/table_steps.h"
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/table_edit.h"
 #include "tsdb/catalog/table_field.h"
@@ -87,6 +88,12 @@ static void trace_definition(const struct trace_search *s, const struct table *t
 
 void kept_traces_find(const struct trace_search *s, const struct command *command)
 {
+    struct table_control k;
+    if (command->kind == COMMAND_TABLE_CONTROL &&
+        table_control_read(command->body, &k, NULL) == ERR_OK &&
+        k.action == CONTROL_ANNOUNCE_IMPORT && k.table_id != 0) {
+        add_trace(s, KEPT_REFILLED, k.table_id, "");
+    }
     bool defines = s->before != s->after;
     struct effect_reader r = effect_reader_of(command, NULL);
     for (struct logged_effect x; effect_reader_next(&r, &x);) {

@@ -233,6 +233,21 @@ bool restore_precedes_update(const struct restorer *r, const struct table *old)
     return kinds != 0 && (kinds & ~(1U << KEPT_UPDATE | 1U << KEPT_REWRITE)) == 0;
 }
 
+void restore_hint_at_earlier_loss(const struct restorer *r)
+{
+    const uint32_t losses = 1U << KEPT_DROP_DATABASE | 1U << KEPT_DROP | 1U << KEPT_TRUNCATE |
+                            1U << KEPT_DELETE | 1U << KEPT_RETENTION;
+    const struct kept_checkpoint *k = newest_with(r, &r->kept, losses);
+    if (k == NULL || k->index >= r->source.index) {
+        sql_hint(r->x->context, RESTORE_HINT_AS);
+    } else {
+        sql_hint(r->x->context,
+                 "Use AS for the values before that change, or FROM CHECKPOINT %" PRIu64
+                 " for the rows that were removed earlier.",
+                 k->index);
+    }
+}
+
 bool restore_precedes_shortening(const struct restorer *r)
 {
     const struct kept_checkpoint *k = newest_with(r, &r->kept, 1U << KEPT_RETENTION);

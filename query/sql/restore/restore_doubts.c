@@ -8,10 +8,12 @@
  *   mark:  log index of the oldest source so far, 40 bits | low 24 bits of the present index */
 #include <inttypes.h>
 
+#include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/row_matcher.h"
 #include "sql/tables/table_changes.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
+#include "tsdb/rollup/rollup_copy.h"
 
 enum { MARK_SHIFT = 24 };
 
@@ -263,10 +265,39 @@ static bool precedes_traces(const struct restorer *r)
     return catalog_cluster_version(r->source.catalog) < CLUSTER_VERSION_6;
 }
 
-/* For a table without a key: whether its doubtful rows (row_matcher.h) may be updated ones. */
-static bool may_be_edited(const struct restorer *r, const struct field_map *map)
+/* Whether buckets have frozen since the source was taken. They may count moved rows that are gone. */
+static bool has_frozen_since(struct restorer *r, const struct field_map *map)
 {
-    return lies_between(r, map, KEPT_EDITED) || is_rewritten_without_lineage(map) ||
+    const struct tsdb_view *v = restore_plan_view(r);
+    const struct table *view = NULL;
+    for (size_t at = 0; (view = sql_next_view_of(v->version->catalog, map->live, &at)) != NULL;) {
+        const struct table *old =
+            r->is_foreign ? NULL : catalog_table_of_id(r->source.catalog, view->id);
+        if (rollup_frozen_in(v, view) >
+            (old != NULL ? rollup_frozen_in(r->source.view, old) : INT64_MIN)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the traces add nothing to the row ids, or concern only rows that came after the loss of all old ones. Neither holds once RESTORE or the user has copied old rows back. */
+static bool can_ignore_traces(const struct restorer *r, const struct field_map *map,
+                              const struct restore_counts *n)
+{
+    uint64_t source = r->source.view->index;
+    uint64_t drop = last_cause(r, map->old, KEPT_DROP);
+    return !r->is_foreign && !precedes_traces(r) &&
+           last_trace(r, map->live, KEPT_REFILLED) <= source &&
+           n->present - n->differing <= n->untouched &&
+           (row_matcher_shares_ids(map) || last_cause(r, map->live, KEPT_TRUNCATE) > source ||
+            (drop > source && map->live->index_created >= drop));
+}
+
+/* For a table without a key: whether its doubtful rows (row_matcher.h) may be updated ones. */
+static bool may_be_edited(const struct restorer *r, const struct field_map *map, bool by_traces)
+{
+    return (by_traces && lies_between(r, map, KEPT_EDITED)) || is_rewritten_without_lineage(map) ||
            (precedes_traces(r) && last_cause(r, map->live, KEPT_UPDATE) > r->source.view->index) ||
            (table_has_row_ids(map->live) && !can_tell_new_rows(r, map));
 }
@@ -276,14 +307,16 @@ static void check_missing_rows(struct restorer *r, const struct field_map *map,
 {
     struct sql_context *c = r->x->context;
     const char *required = find_required_field(map);
+    bool by_traces = !can_ignore_traces(r, map, &trial->counts);
     bool is_moved =
-        trial->counts.updated > 0 || (lies_between(r, map, KEPT_MOVED) && has_other_rows(r, trial));
+        trial->counts.updated > 0 || (by_traces && lies_between(r, map, KEPT_MOVED) &&
+                                      (has_frozen_since(r, map) || has_other_rows(r, trial)));
     if (required != NULL) {
         sql_fail(c, SQLSTATE_NOT_NULL_VIOLATION,
                  "the old rows of \"%s\" have no value for its column \"%s\"", trial->name,
                  required);
         sql_hint(c, "Give the column a default, drop its NOT NULL, or use AS.");
-    } else if (trial->counts.doubtful > 0 && (is_moved || may_be_edited(r, map))) {
+    } else if (trial->counts.doubtful > 0 && (is_moved || may_be_edited(r, map, by_traces))) {
         sql_fail(
             c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
             "cannot tell which rows \"%s\" lacks, because it has new or changed rows and no key",
@@ -308,7 +341,8 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
     }
     bool has_key = row_matcher_has_key(map);
     const char *emptied = has_key ? NULL : find_emptied_column(map, before);
-    bool may_double = lies_between(r, map, KEPT_MOVED) || (!has_key && may_be_edited(r, map)) ||
+    bool may_double = lies_between(r, map, KEPT_MOVED) ||
+                      (!has_key && may_be_edited(r, map, true)) ||
                       (table_has_row_ids(before) && (!has_key || precedes_traces(r)));
     bool compares = may_double || may_be_converted(map) || find_required_field(map) != NULL ||
                     emptied != NULL || map->is_stricter || item->merge_mark != 0;

@@ -118,7 +118,7 @@ static bool check_target(struct restorer *r, const struct adaptation *a,
                  "the checkpoint precedes an update or a rewrite of \"%s\", and RESTORE never "
                  "changes a live row",
                  map->live->name);
-        sql_hint(c, RESTORE_HINT_AS);
+        restore_hint_at_earlier_loss(r);
     }
     return !sql_failed(c);
 }

@@ -204,6 +204,27 @@ static void write_missing(struct sql_execution *x, struct row_copy *k, const str
     sql_row_writer_close(w);
 }
 
+/* Leaves the trace KEPT_REFILLED before the first row. Unlike a merge mark, it takes no lock. */
+static bool announce_refill(struct restorer *r, struct row_copy *k)
+{
+    const struct row_matcher *m = &k->matcher;
+    if (k->item->restored_count > 0 || !restore_records_lineage(r) ||
+        memchr(m->verdicts.data, ROW_MISSING, m->old.rows.count) == NULL) {
+        return true;
+    }
+    const struct sql_backend *b = r->x->backend;
+    struct buf body = {0};
+    struct tsdb_result result;
+    struct err e;
+    table_control_put(&body, &(struct table_control){.database = bytes_str(r->database),
+                                                     .table = bytes_str(k->item->name),
+                                                     .action = CONTROL_ANNOUNCE_IMPORT,
+                                                     .table_id = table_lineage(m->map.live)});
+    enum err_code code = b->propose(b->self, COMMAND_TABLE_CONTROL, buf_bytes(&body), &result, &e);
+    buf_deinit(&body);
+    return code == ERR_OK || sql_fail_with(r->x->context, &e);
+}
+
 /* The snapshot makes the commit fail if another writer has filled one of the times since. */
 static void write_batch(struct restorer *r, void *copy)
 {
@@ -215,7 +236,7 @@ static void write_batch(struct restorer *r, void *copy)
         return;
     }
     sql_relation_use_catalog(x, catalog_ref(v->version->catalog));
-    if (judge_batch(r, k, v)) {
+    if (judge_batch(r, k, v) && announce_refill(r, k)) {
         if (table_traits(k->matcher.map.live)->replaces_duplicates) {
             sql_transaction_fix_snapshot(x->transaction);
         }
@@ -314,7 +335,7 @@ static bool try_batch(struct restorer *r, struct row_copy *k)
     if (!predict_batch(r, k)) {
         return false;
     }
-    k->item->counts.updated += row_matcher_count_updated(m, restore_plan_view(r));
+    row_matcher_follow_ids(m, restore_plan_view(r), &k->item->counts);
     /* Only the stage of a dry run has to foresee what a write would say. */
     if (k->item == restore_item_of_live(r, k->item->live_id)) {
         try_references(r, m);

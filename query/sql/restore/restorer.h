@@ -63,6 +63,7 @@ struct restore_counts {
     uint64_t displaced; /* rows whose primary key is free, but not another key */
     uint64_t doubtful;  /* without a key: rows that may be two versions of one (row_matcher.h) */
     uint64_t updated;   /* in an ordinary table: missing rows whose row id a live row has */
+    uint64_t untouched; /* in an ordinary table: rows whose id and values a live row has */
     uint64_t series;    /* in a dry run: those that the missing rows would create */
 };
 
@@ -179,6 +180,8 @@ void restore_describe_choice(struct restorer *r);
 bool restore_precedes_change(const struct restorer *r, const struct table *old);
 /* Whether the source was kept for the table only because its values were changed. */
 bool restore_precedes_update(const struct restorer *r, const struct table *old);
+/* Advises AS, and the checkpoint of an earlier loss of rows, if there is one. */
+void restore_hint_at_earlier_loss(const struct restorer *r);
 bool restore_precedes_shortening(const struct restorer *r);
 /* Adds another member that keeps the checkpoint to the statement's error. */
 void restore_name_other_node(struct restorer *r, uint64_t index);

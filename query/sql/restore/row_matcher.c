@@ -381,26 +381,33 @@ void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
     match_key(m, live, k, ROW_DISPLACED);
 }
 
-uint64_t row_matcher_count_updated(struct row_matcher *m, const struct tsdb_view *live)
+bool row_matcher_shares_ids(const struct field_map *map)
 {
-    if (!table_has_row_ids(m->map.live) || m->map.is_foreign || m->map.old->id != m->map.live->id) {
-        return 0;
+    return table_has_row_ids(map->live) && !map->is_foreign && map->old->id == map->live->id;
+}
+
+void row_matcher_follow_ids(struct row_matcher *m, const struct tsdb_view *live,
+                            struct restore_counts *n)
+{
+    if (!row_matcher_shares_ids(&m->map)) {
+        return;
     }
+    /* Without a key, an updated row may have been matched with the live row of an equal one. */
+    bool by_values = !row_matcher_has_key(&m->map);
     struct row_lookup *lookup = row_lookup_open(live, m->map.live, true);
-    uint64_t count = 0;
     for (size_t row = 0; row < m->old.rows.count && !sql_failed(context_of(m)); row++) {
         struct found_row found = {0};
         struct err e;
-        if (m->verdicts.data[row] == ROW_MISSING &&
-            row_lookup_find_id(lookup, m->old.rows.times[row], &found, &e) != ERR_OK) {
+        if (row_lookup_find_id(lookup, m->old.rows.times[row], &found, &e) != ERR_OK) {
             sql_fail_with(context_of(m), &e);
-        } else if (found.rows != NULL && !hash128_equal(hash_row(m, &m->old.rows, row, true),
-                                                        hash_row(m, found.rows, found.at, false))) {
-            count++;
+        } else if (found.rows != NULL) {
+            bool is_same = hash128_equal(hash_row(m, &m->old.rows, row, true),
+                                         hash_row(m, found.rows, found.at, false));
+            n->untouched += is_same;
+            n->updated += !is_same && (by_values || m->verdicts.data[row] == ROW_MISSING);
         }
     }
     row_lookup_close(lookup);
-    return count;
 }
 
 void row_matcher_try_reference(struct row_matcher *m, const struct tsdb_view *live,

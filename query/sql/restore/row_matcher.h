@@ -53,8 +53,11 @@ bool row_matcher_judge(struct row_matcher *m, const struct tsdb_view *live);
 /* Marks the missing rows as displaced whose values in the fields of 'k' a live row has. */
 void row_matcher_try_key(struct row_matcher *m, const struct tsdb_view *live,
                          const struct constraint *k);
-/* Counts the missing rows whose row id a live row has. An update preserves that id. */
-uint64_t row_matcher_count_updated(struct row_matcher *m, const struct tsdb_view *live);
+/* Whether a row id means the same row in both tables. An update preserves that id. */
+bool row_matcher_shares_ids(const struct field_map *map);
+/* Adds to the counts 'updated' and 'untouched'. */
+void row_matcher_follow_ids(struct row_matcher *m, const struct tsdb_view *live,
+                            struct restore_counts *n);
 /* Fails if a missing row would violate the foreign key. */
 void row_matcher_try_reference(struct row_matcher *m, const struct tsdb_view *live,
                                const struct constraint *k);
