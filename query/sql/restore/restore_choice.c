@@ -242,7 +242,7 @@ void restore_hint_at_earlier_loss(const struct restorer *r)
         sql_hint(r->x->context, RESTORE_HINT_AS);
     } else {
         sql_hint(r->x->context,
-                 "Use AS for the values before that change, or FROM CHECKPOINT %" PRIu64
+                 "Get the values before that change with AS, or use FROM CHECKPOINT %" PRIu64
                  " for the rows that were removed earlier.",
                  k->index);
     }
