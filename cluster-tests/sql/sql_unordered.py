@@ -37,6 +37,7 @@ QUERIES = [
     "SELECT count(DISTINCT site), max(ts) FROM e WHERE n = 11",
     "SELECT site, max(ts) FROM e WHERE kind = 'k2' GROUP BY 1 ORDER BY 2, 1",
     "SELECT ts FROM e WHERE n = 11 ORDER BY ts",
+    "SELECT ts FROM e WHERE ts < '2026-01-01 02:00' ORDER BY ts DESC",
     "SELECT count(*) FROM (SELECT FROM e ORDER BY ts FETCH FIRST 1 ROW WITH TIES) s",
     "SELECT md5(string_agg(id::text, '')), first(id, ts) FROM e WHERE n > 3",
     "SELECT count(*), sum(e.n) FROM e JOIN other o USING (id) WHERE o.n = 3",
@@ -92,6 +93,20 @@ class Unordered(unittest.TestCase):
 
     def test_a_table_without_tags(self):
         self.compare("")
+
+    def test_a_short_time_of_a_wide_table_with_history_is_read_as_stored(self):
+        node = SqlCluster(PROGRAMS, flags=["--test-parallel"])
+        used = pathlib.Path(node.folder, "used")
+        node.variables[0] = {fast_paths.OFF: "", fast_paths.USED: str(used)}
+        with node:
+            node.psql(create("e", ", tsdb.segmentby = 'site'")
+                      + "".join(f"ALTER TABLE e ADD t{i} text;" for i in range(16))
+                      + "ALTER TABLE e KEEP ROWS FOR 30d, 1h FOR 300d;"
+                      + insert(1, 900, "now() - i * interval '10 min', i % 99, i") + "CHECKPOINT")
+            query = "SELECT id FROM e WHERE ts > now() - interval '39 min' ORDER BY ts"
+            self.assertEqual(node.psql(query).split(), ["3", "2", "1"])
+            self.assertIn("unordered_scans", used.read_text().split())
+            self.assertIn("Sort", node.psql(f"EXPLAIN {query}"))
 
     def test_scans_of_text_that_compresses_well_fit_into_a_small_node(self):
         with SqlCluster(PROGRAMS, flags=["--test-parallel", "--memory=128MiB"]) as node:

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Finds the scans of hypertables whose rows may come in any order (struct sql_unordered), and tells
  * them which rows the filter and the sort above will drop. */
+#include "sql/planner/joins/join_planning.h"
 #include "sql/planner/joins/sql_statistics.h"
 #include "sql/planner/push_down.h"
+#include "tsdb/catalog/series.h"
+#include "tsdb/codec/shared_block.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/query/series_span.h"
 
@@ -16,9 +19,10 @@ enum order_freedom {
 static bool may_be_unordered(const struct sql_program *p, struct sql_plan *plan)
 {
     const struct sql_scan *s = &plan->scan;
+    bool may_fall_back = s->history.has_levels && (s->newest || s->history.newest_suffices);
     /* InfluxQL, which sets ties_by_value, defines an order for all results. */
     return plan->kind == SQL_PLAN_SCAN && table_traits(s->table)->keeps_equal_times &&
-           s->history.is_wanted && !s->history.has_levels && s->rollup.view == NULL &&
+           s->history.is_wanted && !may_fall_back && s->rollup.view == NULL &&
            s->rollup.states == NULL && s->time_order == 0 && plan->order.count == 0 &&
            !p->is_volatile && !p->has_effects && !p->locks_rows &&
            !p->arena->context->settings->ties_by_value &&
@@ -38,6 +42,17 @@ static bool tests_columns(const struct sql_scan *s)
         tests |= source > 0 && source < s->table->column_count;
     }
     return tests;
+}
+
+/* Whether the scan takes a short time from many series in large blocks. Read by series, it would
+ * decompress all of those blocks for each query. */
+static bool is_thin_slice(struct sql_program *p, struct sql_plan *scan)
+{
+    enum { SERIES_MIN = 64, VALUES_MAX = 16 * 1000 * 1000 };
+    const struct table *t = scan->scan.table;
+    return shared_block_is_large(t) && series_set_total(t->series) > SERIES_MIN &&
+           scan->scan.pushed.count > 0 && scan->conditions.count == 0 && p->statistics != NULL &&
+           sql_estimate_rows(p, scan) * (double)t->column_count <= VALUES_MAX;
 }
 
 static bool aggregates_in_any_order(const struct sql_plan *aggregation)
@@ -77,7 +92,8 @@ static enum order_freedom freedom_below(const struct sql_plan *plan, enum order_
 static void free_order(struct sql_program *p, struct sql_plan *plan, enum order_freedom freedom)
 {
     if (freedom != ORDER_MATTERS && may_be_unordered(p, plan)) {
-        plan->scan.unordered.is_allowed = freedom == ORDER_FREE || tests_columns(&plan->scan);
+        plan->scan.unordered.is_allowed =
+            freedom == ORDER_FREE || tests_columns(&plan->scan) || is_thin_slice(p, plan);
     }
     if (plan->kind == SQL_PLAN_WITH) {
         sql_push_any_order(p, plan->shared->plan);
@@ -141,7 +157,8 @@ bool sql_sorts_few_rows(struct sql_program *p, struct sql_plan *scan)
                         test->comparison == SQL_EQUAL &&
                         t->columns[test->source].type != VALUE_BOOL;
     }
-    return has_equality && may_be_unordered(p, scan) && is_faster_unordered(p, t);
+    return may_be_unordered(p, scan) && (has_equality || is_thin_slice(p, scan)) &&
+           is_faster_unordered(p, t);
 }
 
 /* For many rows, the heap of the bound costs more than it saves the sort. */
@@ -172,7 +189,9 @@ bool sql_push_sort_bound(struct sql_program *p, const struct sql_plan *sort)
     }
     /* Without a filter, a scan in time order finds the first rows of a few series at once. */
     bool picks_series = scan->conditions.count > 0 && input == scan && !tests_columns(&scan->scan);
-    if (source == 0 && (picks_series || !is_faster_unordered(p, t))) {
+    /* A backward scan warns of expired rows only if it gets to their times. */
+    bool may_warn = scan->scan.history.has_levels && key->descending;
+    if (source == 0 && (picks_series || may_warn || !is_faster_unordered(p, t))) {
         return false;
     }
     scan->scan.unordered = (struct sql_unordered){.sort = sort, .sort_source = source};
