@@ -52,7 +52,7 @@ static bool is_thin_slice(struct sql_program *p, struct sql_plan *scan)
     const struct table *t = scan->scan.table;
     return shared_block_is_large(t) && series_set_total(t->series) > SERIES_MIN &&
            scan->scan.pushed.count > 0 && scan->conditions.count == 0 && p->statistics != NULL &&
-           sql_estimate_rows(p, scan) * (double)t->column_count <= VALUES_MAX;
+           sql_estimate_rows(p, scan) * (double)t->column_count <= (double)VALUES_MAX;
 }
 
 static bool aggregates_in_any_order(const struct sql_plan *aggregation)
