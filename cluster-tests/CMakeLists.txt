@@ -225,6 +225,9 @@ cluster_python_test(sql-splice sql-splice/splice.py SERIAL LABELS sanitized TIME
 cluster_python_test(features features/features.py BUSY LONG SKIP_CODE ARGS --seeds 20 --jobs 2)
 cluster_python_test(features.paired features/features.py SKIP_CODE
     ARGS --first 11 --seeds 1 --paired --meet "ended series" "cold parts")
+# Its rewrite, at a full quota, copies a series that wakes meanwhile.
+cluster_python_test(features.woken features/features.py SKIP_CODE
+    ARGS --first 992 --seeds 1 --nodes 1)
 
 # Security
 cluster_c_test(cluster-tests.input security/input.c BUSY)

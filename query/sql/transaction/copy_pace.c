@@ -6,6 +6,7 @@
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/resident_series.h"
 #include "tsdb/ended/loaded_series.h"
+#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_limits.h"
 
 enum {
@@ -113,6 +114,11 @@ static bool lacks_room(const struct copy_pace *p, const struct tsdb_view *v)
         const struct table *hidden = catalog_table_of_id(v->version->catalog, p->hidden_id);
         if (hidden == NULL || !table_counts_series(hidden) ||
             count_in_memory(hidden) <= p->active_count) {
+            return false;
+        }
+        /* Series of the old table may have woken since, and their copies do not retire either. */
+        const struct table *old = retirement_original_of(v->version, hidden);
+        if (old != NULL && count_in_memory(hidden) <= count_in_memory(old)) {
             return false;
         }
     }
