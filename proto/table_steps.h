@@ -42,7 +42,7 @@ enum control_action {
     CONTROL_REOPEN,
     CONTROL_BEGIN_FILLING,
     CONTROL_DOUBT_CONSTRAINTS,
-    CONTROL_ANNOUNCE_IMPORT, /* changes nothing, but causes a kept checkpoint; cluster version 6 */
+    CONTROL_ANNOUNCE_IMPORT, /* only kept checkpoints read it (kept_list.h); cluster version 6 */
 };
 
 struct table_control {

@@ -57,7 +57,9 @@ enum identity { IDENTITY_NONE, IDENTITY_BY_DEFAULT, IDENTITY_ALWAYS };
 struct field_lineage {
     uint64_t origin;     /* see table_field_origin() */
     uint64_t conversion; /* the id of the table before the last conversion with USING; 0: none */
-    uint64_t revival;    /* differs each time that RESTORE adds the field without its values */
+    /* Differs each time that RESTORE adds the field without its values. In the first column, it is
+     * the merge mark of restore_doubts.c. */
+    uint64_t revival;
 };
 
 static inline bool field_lineage_is_set(const struct field_lineage *l)

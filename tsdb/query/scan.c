@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "tsdb/codec/shared_block.h"
 #include "tsdb/query/group_scan.h"
 #include "tsdb/query/row_scan.h"
 #include "tsdb/query/series_search.h"
@@ -187,6 +188,11 @@ void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out)
 bool tsdb_scan_prefers_any_order(const struct table *t, uint64_t row_count, uint64_t rows_min)
 {
     return source_list_suits(t, row_count, rows_min);
+}
+
+bool tsdb_scan_has_large_blocks(const struct table *t)
+{
+    return shared_block_is_large(t);
 }
 
 bool tsdb_scan_is_long(const struct tsdb_scan *s)

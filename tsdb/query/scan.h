@@ -73,6 +73,8 @@ void tsdb_scan_print_warning(const struct tsdb_scan *s, struct buf *out);
 /* For a planner: whether a table of that size is read faster with struct query_unordered. 'rows_min'
  * is that of the query. */
 bool tsdb_scan_prefers_any_order(const struct table *t, uint64_t row_count, uint64_t rows_min);
+/* Whether the short series of the table share blocks that take long to decode. */
+bool tsdb_scan_has_large_blocks(const struct table *t);
 
 /* --- scheduling --- */
 

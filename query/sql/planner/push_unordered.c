@@ -5,7 +5,6 @@
 #include "sql/planner/joins/sql_statistics.h"
 #include "sql/planner/push_down.h"
 #include "tsdb/catalog/series.h"
-#include "tsdb/codec/shared_block.h"
 #include "tsdb/query/scan.h"
 #include "tsdb/query/series_span.h"
 
@@ -50,7 +49,7 @@ static bool is_thin_slice(struct sql_program *p, struct sql_plan *scan)
 {
     enum { SERIES_MIN = 64, VALUES_MAX = 16 * 1000 * 1000 };
     const struct table *t = scan->scan.table;
-    return shared_block_is_large(t) && series_set_total(t->series) > SERIES_MIN &&
+    return tsdb_scan_has_large_blocks(t) && series_set_total(t->series) > SERIES_MIN &&
            scan->scan.pushed.count > 0 && scan->conditions.count == 0 && p->statistics != NULL &&
            sql_estimate_rows(p, scan) * (double)t->column_count <= (double)VALUES_MAX;
 }

@@ -98,7 +98,7 @@ struct sql_statement_run {
     const struct sql_conflict_plan *upsert; /* NULL without ON CONFLICT */
     uint64_t upsert_index;       /* log index of the view in which ON CONFLICT looked up keys */
     uint64_t actions_index;      /* log index of the view of the first referential action */
-    bool moves_rows;             /* the removal being added is part of an update */
+    bool moves_rows;             /* the step being added updates a time, a tag or a key */
     bool copies_rows;            /* the steps being added only rewrite unchanged rows */
     bool is_action;              /* the statement is a referential action of a foreign key */
     bool changes_rows;           /* the statement has updated or deleted single rows */
