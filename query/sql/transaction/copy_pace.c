@@ -6,7 +6,6 @@
 #include "tsdb/catalog/quota.h"
 #include "tsdb/catalog/resident_series.h"
 #include "tsdb/ended/loaded_series.h"
-#include "tsdb/series/retirement.h"
 #include "tsdb/series/series_limits.h"
 
 enum {
@@ -72,6 +71,7 @@ struct copy_pace copy_pace_to_hidden(struct sql_execution *x, const struct table
     return (struct copy_pace){.slice_series = slice_of(v, old->database, old),
                               .target = COPY_TO_HIDDEN,
                               .hidden_id = added->id,
+                              .old_id = old->id,
                               .active_count = count_in_memory(old)};
 }
 
@@ -117,7 +117,7 @@ static bool lacks_room(const struct copy_pace *p, const struct tsdb_view *v)
             return false;
         }
         /* Series of the old table may have woken since, and their copies do not retire either. */
-        const struct table *old = retirement_original_of(v->version, hidden);
+        const struct table *old = catalog_table_of_id(v->version->catalog, p->old_id);
         if (old != NULL && count_in_memory(hidden) <= count_in_memory(old)) {
             return false;
         }

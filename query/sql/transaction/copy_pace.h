@@ -25,6 +25,7 @@ struct copy_pace {
     /* The remaining fields are private. */
     enum copy_target target;
     uint64_t hidden_id;
+    uint64_t old_id;
     size_t active_count; /* the series of the rewritten table that are in memory */
     unsigned wait_count; /* since there last was room */
 };
