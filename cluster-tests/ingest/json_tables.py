@@ -361,6 +361,27 @@ class Json(unittest.TestCase):
         self.assertEqual(self.rows("SELECT count(d), count(d_tag) FROM t"), [(1, 2)])
         self.assertEqual(self.account(), {"tag_renamed": 2})
 
+    def test_freeing_the_name_of_a_suffixed_tag_or_field_warns(self):
+        notices = []
+        self.sql.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+        cases = {"DROP d": 'tag "d" as "d_tag"', "RENAME d TO old": 'tag "d" as "d_tag"',
+                 "RENAME s TO old": 'field "s" as "s_field"',
+                 "RENAME time TO ts": 'field "time" as "time_field"', "DROP v": "^$"}
+        for i, (action, warning) in enumerate(cases.items()):
+            self.send(f"/write?db={self.database}",
+                      f"t{i},s=a d=1,s=1,time=1,v=1,v_tag=1\nt{i},d=a v=2")
+            notices.clear()
+            self.sql.execute(f"ALTER TABLE t{i} {action}")
+            self.assertRegex("".join(notices), warning)
+
+    def test_a_tag_takes_over_the_name_of_a_column_between_writes(self):
+        self.store({"ts": DAY, "d": "a", "v": 1}, "time=ts")
+        for step in ("BEGIN", "ALTER TABLE t DROP d", "ALTER TABLE t RENAME d_tag TO d", "COMMIT"):
+            self.store({"ts": DAY + 1, "d": "a", "v": 2}, "time=ts&tags=d")
+            self.sql.execute(step)
+        self.store({"ts": DAY + 1, "d": "a", "v": 2}, "time=ts")
+        self.assertEqual(self.rows("SELECT d, v FROM t ORDER BY ts"), [(None, 1), ("a", 2)])
+
     def test_a_type_conflict_names_its_column(self):
         for table, rule in ("plain", ""), ("strict", "CHECK (a > 0)"):
             self.sql.execute(f"CREATE TABLE {table} (ts timestamptz NOT NULL, a int {rule}, b int,"

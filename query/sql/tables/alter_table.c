@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ALTER TABLE and ALTER VIEW. As in PostgreSQL, the actions run in passes: those that drop come first, one after
  * the other. The rest changes one draft, so the rows are rewritten at most once. */
+#include "proto/ingest/point_name.h"
 #include "sql/hypertables/hypertables.h"
 #include "sql/tables/alter_history.h"
 #include "sql/transaction/relations/expiring_rows.h"
@@ -303,6 +304,31 @@ static struct sql_list describe_dropped_history(struct sql_execution *x, const s
     return notices;
 }
 
+/* Ingest stores a tag or field under a suffixed name only while its own name is taken. Returns the
+ * warning for an action that frees such a name, or NULL. The catalog does not record whether ingest
+ * or the user chose the suffix, so only the user can decide to rename. */
+static char *describe_freed_name(struct sql_execution *x, const struct table *t,
+                                 const struct table_action *a)
+{
+    struct stored_index index;
+    if ((a->kind != ACTION_DROP_COLUMN && a->kind != ACTION_RENAME_COLUMN) || t == NULL ||
+        !t->joins_rows || !find_column(t, subject_of(a), &index)) {
+        return NULL;
+    }
+    const char *name = subject_of(a);
+    bool other_is_tag = !table_field(t, index).is_tag && index.in_storage != 0;
+    const char *other = sql_printf(x->arena, "%s%s", name,
+                                   point_name_suffix(other_is_tag ? POINT_TAG : POINT_FIELD));
+    if (!find_column(t, other, &index) || table_field(t, index).is_tag != other_is_tag) {
+        return NULL;
+    }
+    return sql_printf(x->arena,
+                      "line protocol and JSON no longer store the %s \"%s\" as \"%s\", because its "
+                      "own name is now free. If writers send it, rename \"%s\" to \"%s\" before "
+                      "their next write, or its values are split between both names",
+                      other_is_tag ? "tag" : "field", name, other, other, name);
+}
+
 static void run_alter_table(struct sql_execution *x)
 {
     struct alter_table alter = *(const struct alter_table *)x->tree;
@@ -312,11 +338,22 @@ static void run_alter_table(struct sql_execution *x)
         return;
     }
     struct sql_list notices = describe_dropped_history(x, named.table, alter.actions);
+    struct sql_list warnings = {0};
+    for (uint32_t i = 0; i < alter.actions.count; i++) {
+        char *warning = describe_freed_name(x, named.table, alter.actions.items[i]);
+        if (warning != NULL) {
+            sql_list_add(x->arena, &warnings, warning);
+        }
+    }
     if (!alter_plain_table(x, &named, &alter) && named.table != NULL) {
         run_alter_actions(x, named, alter.actions);
     }
     for (uint32_t i = 0; i < notices.count; i++) {
         expiring_rows_notify(x, notices.items[i]);
+    }
+    for (uint32_t i = 0; i < warnings.count && !sql_failed(x->context); i++) {
+        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s",
+                           (const char *)warnings.items[i]);
     }
 }
 
