@@ -108,7 +108,7 @@ cluster_python_test(rehearsal backup/rehearsal.py CLASSES Directory)
 cluster_python_test(rehearsal backup/rehearsal.py LABELS nightly CLASSES Bucket)
 cluster_python_test(restore backup/restore_statement.py ARGS OneNode Corruption)
 cluster_python_test(restore.rule backup/restore_rule.py
-    ARGS Identity Rows History Policies Version5)
+    ARGS Identity Rows RestoredCluster History Policies Version5)
 cluster_python_test(restore.release backup/restore_rule.py SKIP_TEXT LABELS cluster nightly
     ARGS Release)
 cluster_python_test(restore.more backup/restore_statement.py BUSY LABELS cluster nightly

@@ -5,6 +5,9 @@ Each restore() follows a dry run, which must predict its result and its warnings
 """
 
 import itertools
+import shutil
+import signal
+import subprocess
 import unittest
 
 from harness import SqlCluster, ended_series
@@ -221,6 +224,13 @@ class Rows(RuleCase):
                 self.sql(*loss, ONE.format("b"), "UPDATE t SET k = 'c'")
                 self.assertEqual(self.restore(backup), {"t": (False, 1, 0)})
 
+    def test_an_update_of_a_row_that_was_inserted_again_is_reported(self):
+        self.sql(METERS, ONE.format("a"))
+        backup = self.saved()
+        self.sql("TRUNCATE t", ONE.format("a"), "UPDATE t SET k = 'b'")
+        self.restore(backup)
+        self.said("has a row twice if .* inserted it again")
+
     def test_updates_of_rows_that_came_back_prevent_a_restore(self):
         for create, by_hand in itertools.product((METERS, KEYLESS), (False, True)):
             self.sql("DROP TABLE IF EXISTS t", create, fill("a"))
@@ -373,6 +383,29 @@ class Rows(RuleCase):
             self.sql(f"RESTORE DATABASE {self.database} AS x FROM BACKUP '{path}' DRY RUN"),
             [("t", True, 24, 0), ("t@1h", True, 48, 0), ("hours", True, 48, 0)])
         self.assertEqual(self.sql("SHOW DATABASES"), before)
+
+
+class RestoredCluster(RuleCase):
+    @classmethod
+    def make_cluster(cls):
+        return SqlCluster(PROGRAMS, 1, [f"--backup-dirs={cls.backups}"])
+
+    def test_an_update_in_its_predecessor_is_reported(self):
+        self.sql(*PAIRS)
+        backup, later = self.saved(), f"{self.backups}/later"
+        self.sql("UPDATE t SET id = 0 WHERE id = 1")
+        self.cluster.run("--timeout=60s", "backup", later)
+        self.cluster.stop(0, signal.SIGKILL)
+        shutil.rmtree(self.cluster.data(0))
+        subprocess.run([f"{PROGRAMS}/tidemarkd", "restore", later, self.cluster.data(0)],
+                       check=True, capture_output=True, timeout=60)
+        self.cluster.start_all()
+        self.connect(0)
+        self.restore(backup)
+        self.said("has a row twice if .* before this cluster was restored")
+        self.sql("DELETE FROM t WHERE id < 5")
+        self.assertEqual(self.restore(backup), {"t": (False, 4, 16)})
+        self.assertEqual(self.warnings, [])
 
 
 class History(RuleCase):

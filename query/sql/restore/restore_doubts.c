@@ -302,6 +302,29 @@ static bool may_be_edited(const struct restorer *r, const struct field_map *map,
            (table_has_row_ids(map->live) && !can_tell_new_rows(r, map));
 }
 
+/* A restored cluster has the tables of its predecessor, but no traces of their updates. */
+static bool is_inherited(const struct field_map *map)
+{
+    return map->is_foreign &&
+           (field_map_may_descend(map->old, map->live) ||
+            (map->old->id == map->live->id && map->old->index_created == map->live->index_created));
+}
+
+/* Such rows are nearly always new ones, so they are no reason to refuse the table. */
+static void warn_of_other_rows(struct restorer *r, const struct field_map *map,
+                               const struct restore_item *trial)
+{
+    bool is_updated = lies_between(r, map, KEPT_MOVED);
+    if ((is_updated || is_inherited(map)) && has_other_rows(r, trial)) {
+        RESTORE_WARN(r,
+                     "\"%s\" has a row twice if an UPDATE has changed its key, time or tags %s: "
+                     "use AS with an unused name to compare the rows",
+                     trial->name,
+                     is_updated ? "after you inserted it again"
+                                : "before this cluster was restored");
+    }
+}
+
 static void check_missing_rows(struct restorer *r, const struct field_map *map,
                                const struct restore_item *trial)
 {
@@ -328,6 +351,8 @@ static void check_missing_rows(struct restorer *r, const struct field_map *map,
                  " rows twice, because an UPDATE or a conversion has changed keys, times or tags",
                  trial->name, trial->restored_count);
         sql_hint(c, RESTORE_HINT_AS);
+    } else {
+        warn_of_other_rows(r, map, trial);
     }
 }
 
@@ -341,7 +366,7 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
     }
     bool has_key = row_matcher_has_key(map);
     const char *emptied = has_key ? NULL : find_emptied_column(map, before);
-    bool may_double = lies_between(r, map, KEPT_MOVED) ||
+    bool may_double = lies_between(r, map, KEPT_MOVED) || is_inherited(map) ||
                       (!has_key && may_be_edited(r, map, true)) ||
                       (table_has_row_ids(before) && (!has_key || precedes_traces(r)));
     bool compares = may_double || may_be_converted(map) || find_required_field(map) != NULL ||
