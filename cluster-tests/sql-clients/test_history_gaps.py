@@ -34,7 +34,8 @@ class Gaps(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.node = cls.enterClassContext(SqlCluster(PROGRAMS))
+        cls.backups = cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.node = cls.enterClassContext(SqlCluster(PROGRAMS, 1, [f"--backup-dirs={cls.backups}"]))
 
     def setUp(self):
         self.connect(self.new_database())
@@ -199,6 +200,51 @@ class Gaps(unittest.TestCase):
             self.assertEqual(self.gaps(), gaps)
             self.assertIn("before the view was created",
                           self.run_all("SET on_short_history = 'warn'", "TABLE days"))
+
+    def dump(self, *options):
+        return subprocess.check_output(["pg_dump", *options, self.dsn], text=True, timeout=60)
+
+    def check_count_outlives_rows(self, count):
+        for statement in "SELECT 1", "DELETE FROM t WHERE ts < '2025-02-01'":
+            self.run_all(statement)
+            counted = self.connection.execute("SELECT count(*) FROM t WHERE ts > '-infinity'")
+            self.assertEqual((counted.fetchone()[0], self.warnings), (count, []))
+
+    @unittest.skipUnless(shutil.which("pg_dump"), "pg_dump is not installed")
+    def test_a_job_of_pg_restore_spares_the_history_that_another_has_loaded(self):
+        self.run_all("INSERT INTO t VALUES ('2025-01-01 0:30', 'a', 1, 2, 3)")
+        script = (self.dump("-s") + self.dump("-a", '-t"t@"*')
+                  + f"BEGIN; TRUNCATE TABLE ONLY public.t; {self.dump('-a', '-tt')} COMMIT")
+        self.connect(self.new_database())
+        self.node.psql(script, database=self.database)
+        self.check_count_outlives_rows(193)
+        self.run_all("TRUNCATE ONLY t")
+        self.check_count_outlives_rows(0)
+
+    @unittest.skipUnless(shutil.which("pg_dump"), "pg_dump is not installed")
+    def test_rows_still_count_after_a_dump_has_frozen_their_times(self):
+        script = self.dump("-a")
+        self.connect(self.new_database())
+        self.run_all(TABLE.replace("chr(97", "chr(99"))
+        self.node.psql(script, database=self.database)
+        self.check_count_outlives_rows(2 * 192)
+
+    @unittest.skipUnless(shutil.which("pg_dump"), "pg_dump is not installed")
+    def test_counted_rows_that_a_new_tag_has_moved_are_not_added_again(self):
+        insert = "INSERT INTO t VALUES ('2025-01-03 0:{}', 'a', 1, 2, 3)"
+        self.run_all(insert.format(30), "DELETE FROM t WHERE ts < '2025-01-03 0:20'",
+                     "ALTER TABLE t SET (tsdb.segmentby = 'k, line')")
+        copy = self.new_database()
+        self.node.psql(self.dump(), database=copy)
+        self.node.run("backup", f"{self.backups}/moved")
+        self.run_all(insert.format(40))
+        self.assertIn("late rows", self.warning("count(*)"))
+        self.run_all("DROP TABLE t", f"RESTORE TABLE t FROM BACKUP '{self.backups}/moved'")
+        # A refresh during the RESTORE may record a needless gap, so only the count is certain.
+        counted = self.connection.execute("SELECT count(*) FROM t WHERE ts > '-infinity'")
+        self.assertEqual(counted.fetchone()[0], 193)
+        self.connect(copy)
+        self.check_count_outlives_rows(193)
 
 
 if __name__ == "__main__":

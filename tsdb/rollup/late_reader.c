@@ -28,6 +28,7 @@ struct late_reader {
     struct rollup_coverage *doubts;
     struct dirty_times late;
     struct dirty_times written; /* the part of 'late' whose rows are no copies */
+    bool has_unmarked;          /* the reader's transaction has changed the table */
     struct late_join join;
     struct rollup_compute *rows; /* opened at the first late time, with the next two fields */
     struct frozen_reader frozen;
@@ -58,6 +59,7 @@ struct late_reader *late_reader_open(const struct tsdb_view *v, const struct tab
     struct late_reader *r = mem_alloc(sizeof *r);
     *r = (struct late_reader){
         .state = s, .store = store, .doubts = doubts, .join = {.view = v, .level = view}};
+    r->has_unmarked = has_unmarked;
     dirty_times_init(&r->late, &s->late);
     dirty_times_add(&r->late, &s->marks, MARK_ABSORB, MARK_ABSORB_COPIES);
     dirty_times_init(&r->written, &s->late);
@@ -200,20 +202,43 @@ static void put_bucket(struct late_reader *r, struct bucket_words b, struct rows
     out->times[out->count++] = b.start;
 }
 
+static bool has_only_copies(struct late_reader *r, int64_t start)
+{
+    return dirty_times_from(&r->written, r->series->id, start).first > start;
+}
+
+static void add_doubt(struct late_reader *r, int64_t start)
+{
+    int64_t end = rollup_round_up(&r->state->scale, start + 1);
+    rollup_coverage_add(r->doubts, (struct rollup_gap){.cause = GAP_LATE_ROWS,
+                                                       .series_hash = r->series->hash,
+                                                       .times = {start, end - 1}});
+}
+
+/* Whether the bucket froze before a column became a primary tag. The bucket of another series may
+ * then count the stored rows. */
+static bool precedes_tag(const struct rollup_coverage *c, int64_t start)
+{
+    for (size_t i = 0; i < c->count; i++) {
+        const struct rollup_gap *gap = &c->gaps[i];
+        if (gap->subject == GAP_OF_TAG && gap->cause == GAP_CONVERTED &&
+            gap->times.first <= start && start <= gap->times.last) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum err_code put_joined(struct late_reader *r, struct rows *out, struct err *e)
 {
     const struct bucket_words frozen = take_frozen(&r->frozen);
-    bool are_copies =
-        dirty_times_from(&r->written, r->series->id, frozen.start).first > frozen.start;
+    bool are_copies = has_only_copies(r, frozen.start);
     enum err_code code = late_join_run(&r->join, r->series, frozen, are_copies, e);
     if (code != ERR_OK) {
         return code;
     }
     if (r->join.is_in_doubt) {
-        int64_t end = rollup_round_up(&r->state->scale, frozen.start + 1);
-        rollup_coverage_add(r->doubts, (struct rollup_gap){.cause = GAP_LATE_ROWS,
-                                                           .series_hash = r->series->hash,
-                                                           .times = {frozen.start, end - 1}});
+        add_doubt(r, frozen.start);
     }
     put_bucket(r, r->join.sum.total, out);
     return ERR_OK;
@@ -227,8 +252,15 @@ static enum err_code put_next(struct late_reader *r, struct rows *out, struct er
     int64_t late = r->rows_at < rollup_compute_count(r->rows)
                        ? rollup_compute_start(r->rows, r->rows_at)
                        : INT64_MAX;
+    bool may_be_counted =
+        late < INT64_MAX && late <= frozen && precedes_tag(&r->state->coverage, late);
+    if (may_be_counted && (r->has_unmarked || !has_only_copies(r, late))) {
+        add_doubt(r, late);
+    }
     if (code != ERR_OK || earlier(frozen, late) == INT64_MAX) {
         r->stretch = STRETCH_NONE;
+    } else if (may_be_counted && has_only_copies(r, late)) {
+        r->rows_at++;
     } else if (frozen < late) {
         put_bucket(r, take_frozen(f), out);
     } else if (late < frozen) {

@@ -436,6 +436,20 @@ static void load(const struct request *r, struct store_change *c, struct rollups
     }
 }
 
+/* The table may have rows that the export never had. Lets history add those that an import has
+ * frozen, from 'first' on. RESTORE and rewrites give no time, and see to such rows themselves. */
+static void mark_own_rows(const struct request *r, const struct store_change *c, struct version *v,
+                          int64_t first)
+{
+    struct rollup_state *s = rollups_edit(&v->rollups, r->view->id);
+    if (r->change.time_ms != 0 && first < s->frozen && late_marks_apply_to(v, s)) {
+        struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, s->frozen - 1);
+        mark.kind = MARK_ABSORB_COPIES;
+        rollup_marks_add(&s->marks, &mark);
+        s->awaited_index = c->index;
+    }
+}
+
 /* A rewrite names the times [first, last) whose copied rows the loaded buckets do not count. */
 static void load_late_mark(const struct request *r, const struct store_change *c, struct version *v)
 {
@@ -504,7 +518,9 @@ struct effect rollup_apply_change(const struct effect_context *context, struct b
     } else if (r.change.action == ROLLUP_DELETE) {
         remove_frozen(&r, &c, &v.rollups);
     } else if (r.change.action == ROLLUP_LOAD) {
+        int64_t frozen = rollups_find(v.rollups, r.view->id)->frozen;
         load(&r, &c, &v.rollups);
+        mark_own_rows(&r, &c, &v, frozen);
         load_late_mark(&r, &c, &v);
     } else if (r.change.action == ROLLUP_DISCARD) {
         discard_dirty(&r, &c, v.rollups);

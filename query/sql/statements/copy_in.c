@@ -8,6 +8,7 @@
 #include "base/text/ascii.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_strings.h"
+#include "sql/dml/buckets/bucket_changes.h"
 #include "sql/session/sql_account.h"
 #include "sql/session/sql_session.h"
 #include "sql/session/sql_transaction.h"
@@ -361,6 +362,8 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
     read_data(&in, client);
     if (sql_failed(x->context)) {
         explain_error(&in);
+    } else {
+        sql_settle_dumped_rows(x, plan->targets.table);
     }
     x->row_count = sql_row_writer_row_count(in.writer);
     sql_row_writer_close(in.writer);

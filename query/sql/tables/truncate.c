@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses and runs TRUNCATE, including CASCADE and RESTART IDENTITY. */
+#include "sql/catalog/sql_catalog.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/expiring_rows.h"
@@ -7,6 +8,7 @@
 
 struct truncation {
     struct sql_list names; /* struct sql_table_name */
+    bool has_only;
     bool restarts;
     bool cascades;
 };
@@ -15,6 +17,7 @@ static void *parse_truncate(struct sql_parser *p)
 {
     struct truncation *s = sql_new(p->arena, 1, sizeof *s);
     sql_accept(p, "table");
+    s->has_only = sql_at(p, "only");
     s->names = parse_table_names(p);
     s->restarts = !sql_accept(p, "continue identity") && sql_accept(p, "restart identity");
     s->cascades = sql_parse_cascade(p);
@@ -119,10 +122,16 @@ static void run_truncate(struct sql_execution *x)
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         add_children(x, &tables, tables.items[i]);
     }
+    /* A job of pg_restore truncates the new table before it copies the rows. Another job may have
+     * loaded the history by then. */
+    bool spares_history = s->has_only && sql_is_dump_session(c);
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         const struct table *t = tables.items[i];
-        const char *removal = expiring_rows_removed_history(x, t, NULL);
-        sql_settle_truncated_buckets(x, t);
+        const char *removal = NULL;
+        if (!spares_history) {
+            removal = expiring_rows_removed_history(x, t, NULL);
+            sql_settle_truncated_buckets(x, t);
+        }
         if (t->declared.needs_sql && !table_is_temporary(t)) {
             truncate_declared(x, t, tables);
         } else {

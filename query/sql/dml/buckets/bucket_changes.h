@@ -79,6 +79,9 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
 
 /* Fails with 2BP01 if such a view relies on the NOT NULL of a column. */
 void sql_refuse_implied_count(struct sql_arena *a, const struct table *t, uint32_t column_id);
+/* Follows a COPY. A job of pg_restore truncates the table and copies its rows, possibly after another
+ * job has loaded the buckets that count them. Tells history that such rows are copies. */
+void sql_settle_dumped_rows(struct sql_execution *x, const struct table *t);
 /* Appends an exported record to a ROLLUP_LOAD for 'view'. One from such a view gets the counts that it lacks. */
 void sql_put_exported_record(struct sql_context *c, const struct table *view, struct bytes record,
                              bool is_first, struct buf *body);

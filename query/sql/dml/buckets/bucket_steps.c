@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps that change buckets, and the target through which exported buckets are loaded. */
+#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_class.h"
@@ -90,6 +91,31 @@ bool sql_bucket_targets(struct sql_arena *a, const struct table *view, struct sq
     *out = (struct sql_targets){view, 1, &hidden, &column};
     return sql_need_rights(a->context, ACCESS_DEFINE, view->database,
                            sql_history_table(a->context, view)->name);
+}
+
+static bool has_delete_step(const struct sql_transaction *t)
+{
+    struct cursor steps = cursor_of(buf_bytes(&t->steps));
+    struct step step;
+    while (steps.size > 0 && transaction_next_step(&steps, &step, NULL) == ERR_OK) {
+        if (step.kind == STEP_DELETE) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void sql_settle_dumped_rows(struct sql_execution *x, const struct table *t)
+{
+    struct sql_context *c = x->context;
+    if (table_has_history(t) && sql_is_dump_session(c) && has_delete_step(x->transaction) &&
+        catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6 &&
+        (sql_rights_on(c->settings, t->database, t->name) & ACCESS_DEFINE) != 0) {
+        struct buf body = {0};
+        sql_put_bucket_change(
+            &body, t, (struct rollup_change){.action = ROLLUP_ABSORB_COPIES, .last = INT64_MAX});
+        (void)add_step(x->transaction, c, t, &body);
+    }
 }
 
 /* One record is enough, because all records of an export have the same frozen boundary. A malformed
