@@ -249,13 +249,23 @@ static bool is_meant_to_fail(const struct command *c)
            stamp.snapshot == UINT64_MAX;
 }
 
+/* Conflicts and lost locks follow from the earlier entries alone. While nothing is missing, the old
+ * cluster has refused the command too, so it is no loss. */
+static bool was_refused_before(const struct salvage *s, const struct command *c, enum err_code code)
+{
+    bool is_conflict = c->kind == COMMAND_TRANSACTION && code == ERR_STATE;
+    return (is_conflict || code == ERR_FENCED) && !s->has_holes &&
+           s->figures->commands_refused == 0;
+}
+
 static void count_refused(struct salvage *s)
 {
     struct cursor commands = cursor_of(buf_bytes(&s->entry));
     for (size_t i = 0; i < s->results.count; i++) {
         struct command command;
         if (commands.size > 0 && command_next(&commands, &command, NULL) == ERR_OK &&
-            is_meant_to_fail(&command)) {
+            (is_meant_to_fail(&command) ||
+             was_refused_before(s, &command, s->results.items[i].code))) {
             continue;
         }
         if (s->results.items[i].code != ERR_OK && s->figures->commands_refused++ < LINES_MAX) {

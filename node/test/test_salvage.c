@@ -148,6 +148,28 @@ TEST(salvage, gives_back_all_rows_of_a_whole_directory)
 }
 
 /* The next start would drop what it was told to refuse. */
+TEST(salvage, a_command_that_the_old_cluster_refused_is_no_loss)
+{
+    struct solo s;
+    struct solo_ask ask;
+    struct buf body = {0};
+    open_and_fill(&s, 3);
+    wire_put_str(&body, 1, "late");
+    const struct command command = {
+        .kind = COMMAND_CREATE_DATABASE, .body = buf_bytes(&body), .lease = 1};
+    uint64_t index = member_applied_index(s.member);
+    solo_ask_command(&s, &command, &ask);
+    solo_run(&s, 10);
+    EXPECT_ERR(ask.reply.code, ERR_FENCED);
+    EXPECT_UINT(member_applied_index(s.member), index + 1);
+    solo_crash(&s, false);
+    salvage_and_start(&s);
+    EXPECT(strstr(report(), "dropped:") == NULL);
+    buf_deinit(&body);
+    solo_close(&s);
+    buf_deinit(&text);
+}
+
 TEST(salvage, the_recovery_mode_stays_in_force)
 {
     struct solo s;
