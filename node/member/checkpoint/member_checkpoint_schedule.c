@@ -156,6 +156,22 @@ void member_schedule_tick(struct member *m)
 
 /* --- requests of clients --- */
 
+/* A backup needs a checkpoint that covers every earlier commit. A new leader may not have applied
+ * them all, and a deposed one may not know of them. So only a checkpoint counts that this leader
+ * appends after the request: from r->index on, and in the term r->token (0: any). */
+static void set_coverage(const struct member *m, struct member_request *r)
+{
+    if (m->state == MEMBER_STANDALONE) {
+        r->index = m->applied_index + 1;
+        r->token = 0;
+        return;
+    }
+    struct replica_status s = replica_status(m->replica);
+    /* The only member knows of every commit, so a pending checkpoint serves it too. */
+    r->index = (m->configuration.count == 1 ? s.commit_index : s.last_index) + 1;
+    r->token = s.term;
+}
+
 void member_checkpoint(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
@@ -173,15 +189,14 @@ void member_checkpoint(struct member *m, struct member_request *r)
                 m, "only the leader can start a checkpoint; send the request to the leader"));
         return;
     }
-    r->index = m->applied_index + 1; /* the checkpoint must cover everything that is applied now */
+    set_coverage(m, r);
     request_list_push(&m->schedule.requests, r);
     if (member_checkpoint_lacks_space(m)) {
         member_checkpoint_again(m); /* the requester may just have freed disk space */
     }
     member_checkpoint_resume(m);
-    /* A pending checkpoint proposal already covers this request. During a WAL level change or a
-     * running checkpoint, the proposal is deferred, because later entries would have to wait for
-     * both. */
+    /* During a WAL level change, or a pending or running checkpoint, the proposal is deferred,
+     * because later entries would have to wait for both. */
     if (m->level == NULL && !member_checkpoint_is_running(m) &&
         !member_is_open(m, m->schedule.index_proposed)) {
         member_checkpoint_propose(m);
@@ -206,7 +221,11 @@ void member_schedule_reply(struct member *m, uint64_t index)
         struct member_request *next = r->next;
         if (r->index <= index) {
             request_list_remove(&m->schedule.requests, r);
-            member_reply_ok(r, index);
+            if (r->token == 0 || r->token == member_control(m)->checkpoint_term) {
+                member_reply_ok(r, index);
+            } else {
+                member_reply_error(r, ERR_UNAVAILABLE, "the leader has changed; retry");
+            }
         }
         r = next;
     }
