@@ -78,6 +78,7 @@ class Policies(unittest.TestCase):
 
     def test_a_new_default_gets_what_names_no_policy(self):
         self.create("filled")
+        self.rows("", "ALTER RETENTION POLICY daily ON filled DEFAULT")
         new = "CREATE RETENTION POLICY fresh ON filled DURATION INF REPLICATION 1 DEFAULT"
         self.assertIn("in the database filled_fresh", self.post("/query", q=new)[1])
         self.rows("", new)
@@ -91,6 +92,15 @@ class Policies(unittest.TestCase):
             self.rows("", f"ALTER RETENTION POLICY {policy} ON filled DEFAULT")
             self.assertEqual(self.defaults("filled"), [policy])
             self.assertEqual(self.rows("filled", "SELECT sum(w) FROM e"), [[0, total]])
+
+    def test_sql_finds_the_rows_of_a_new_default_in_the_tables_that_it_reads(self):
+        self.create("watched")
+        self.replace_default("watched")
+        self.write("e,h=b w=100 1", db="watched")
+        self.assertEqual(self.cluster.psql("SELECT sum(w) FROM watched.e"), "107")
+        for text, refusal in (("SELECT sum(w) AS w INTO p.e FROM autogen.e", "overwrite its"),
+                              ("DELETE FROM p.e", "RESET shared_tables")):
+            self.assertIn(refusal, self.post("/query", db="watched", q=text)[1])
 
     def test_a_default_that_loses_its_database_falls_back(self):
         for name, text in (("gone", "DROP DATABASE gone_daily CASCADE"),
@@ -108,6 +118,7 @@ class Policies(unittest.TestCase):
         self.create("apart")
         create = ("CREATE CONTINUOUS QUERY q ON {} RESAMPLE FOR 1m BEGIN SELECT {} "
                   "INTO :MEASUREMENT FROM autogen./e/ GROUP BY time(1s), * END")
+        self.rows("", "CREATE RETENTION POLICY p ON apart DURATION INF")
         self.replace_default("apart")
         self.replace_default("both")
         self.assertIn("overwrite its source",

@@ -241,13 +241,13 @@ static enum err_code find_policy(const struct catalog *c, const struct database 
     return ERR_OK;
 }
 
-/* Gives one of the two policies a linked database, and plans nothing if it fails. While 'd' has no
- * tables, that is the old policy, so that SQL finds the new rows under the name that clients use. */
+/* Gives one of the two policies a linked database, and plans nothing if it fails. If 'd' holds the
+ * old default, it has no tables and gets the new one, so that SQL finds the rows under its name. */
 static enum err_code separate_default(const struct catalog *c, const struct database *d,
                                       const struct influx_query *q, struct influx_plan *plan,
                                       struct err *e)
 {
-    if (has_tables(c, d) || policy_default(c, d) != d) {
+    if (policy_default(c, d) != d) {
         struct database linked = {.retention_ms = 0};
         if (policy_name_database(link_of(q), &linked, e) != ERR_OK ||
             link_policy(c, q, plan, e) != ERR_OK) {
@@ -305,7 +305,9 @@ static enum err_code replace_default(const struct catalog *c, const struct datab
     if (check_retention(c, q->duration_ms, e) != ERR_OK) {
         return e->code;
     }
-    if (policy_is_separating(d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+    /* SQL clients, views and rules that read the tables of the default must get the new rows. */
+    bool is_in_use = policy_default(c, d) == d && has_tables(c, d);
+    if (policy_is_separating(d) && !is_in_use && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
         enum err_code code = separate_default(c, d, q, plan, e);
         /* Release 0.5.0 also accepts a default policy that cannot get a database. */
         if (code == ERR_OK || policy_default(c, d) != d) {

@@ -6,7 +6,8 @@
  *
  *   CREATE DATABASE ... WITH DURATION    sets it, unless the database exists
  *   CREATE RETENTION POLICY ... DEFAULT  replaces it for new tables; stored rows stay. With
- *                                        separate_policies, one of the two policies is linked.
+ *                                        separate_policies, one of the two policies is linked,
+ *                                        unless the old one has tables in the database itself.
  *   ALTER RETENTION POLICY ... DURATION  changes it, and every table that has it
  *   CREATE RETENTION POLICY              links a database, with separate_policies
  *                                        (tsdb/catalog/policy_links.h). Otherwise it has no effect,
