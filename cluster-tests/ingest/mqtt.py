@@ -347,8 +347,7 @@ class Limits(Case):
         columns = ("(time timestamptz NOT NULL, v float8 CHECK (v >= 0), w float8 DEFAULT 1) "
                    "TAGS (device text NOT NULL) PRIMARY TAGS (device)")
         self.create("SELECT 1")
-        # At the limit on all tables, the subscriber first repeats its records for a minute.
-        for limit, room in (("max_per_table", 2), ("max_count", 4))[:2 if FULL else 1]:
+        for limit, room in (("max_per_table", 2), ("max_count", 4)):
             self.sql(f"CREATE TABLE {limit} {columns}")
             subscriber = self.subscribed(f"--client-id={limit}", self.config(
                 json={"topic": "j/{device}", "table": limit, "time": "time"},
@@ -361,7 +360,7 @@ class Limits(Case):
             self.broker.publish([(f"j/{device}", json.dumps({"time": NOW + n, **fields}))
                                  for n, (device, fields) in enumerate(records)])
             subscriber.start()
-            subscriber.await_metrics(3 * WAIT_SECONDS, messages_stored=4, messages_rejected=2)
+            subscriber.await_metrics(messages_stored=4, messages_rejected=2)
             self.broker.publish([("l/d", f"{limit} w=9 {NOW}\n{limit} v=-1 {NOW}"),
                                  ("l/e", f"{limit} v=9 {NOW}"), ("l/a", f"{limit} v=5 {NOW}")])
             subscriber.await_metrics(messages_stored=5, messages_rejected=4)

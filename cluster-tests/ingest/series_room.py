@@ -35,6 +35,7 @@ class Protocols(unittest.TestCase):
         cls.node = cls.nodes.followers()[0]
         cls.grpc = cls.enterClassContext(Grpc(cls.nodes, cls.node))
         cls.grpc.learn(None)
+        cls.nodes.psql("SET CLUSTER SETTING ts.series.retire_min_count = 1")
 
     def sql(self, text):
         return self.nodes.psql(text, self.node)

@@ -436,7 +436,7 @@ class Rights(Case):
             request = "/write?db=defaultdb", f"{table},job=new value=1"
             self.assertIn(hidden, self.post(*request, login=self.ANN).body.decode())
             self.assertIn(b"vault.safe has 20", self.post(*request).body)
-            self.assertNotIn("series_limit", self.account(table))  # the sender will repeat it
+            self.assertEqual(self.account(table)["series_limit"], 2)
         with self.assertRaisesRegex(Exception, re.escape(hidden)):
             self.grpc.call("Write", basic(*self.ANN), **self.write("plain"))
 

@@ -59,6 +59,8 @@ TEST(member_series, senders_repeat_for_a_minute_and_again_after_series_have_left
     solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_5});
     EXPECT_OK(solo_make_table(&s));
     EXPECT_OK(solo_set(&s, "ts.series.max_count", "20"));
+    EXPECT(!member_series_may_find_room(s.member)); /* so few series never retire */
+    EXPECT_OK(solo_set(&s, "ts.series.retire_min_count", "20"));
     for (int round = 0; round < 2; round++) {
         EXPECT_OK(solo_write_series(&s, 1, 20));
         solo_run(&s, 2 * MEMBER_SERIES_PATIENCE_MS);

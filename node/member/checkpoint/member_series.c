@@ -159,6 +159,16 @@ static void watch_limits(struct member *m)
     }
 }
 
+/* Whether the settings let any series retire. */
+static bool can_retire(struct member *m)
+{
+    const struct series_limits l = tsdb_series_limits(m->db);
+    uint64_t count_min = (uint64_t)tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
+    return tsdb_cluster_version(m->db) >= CLUSTER_VERSION_5 &&
+           tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_AFTER) > 0 &&
+           (l.count_max >= count_min || l.used.count >= count_min);
+}
+
 bool member_series_may_find_room(struct member *m)
 {
     struct member_series *s = &m->series;
@@ -172,8 +182,7 @@ bool member_series_may_find_room(struct member *m)
         s->limit_size = tsdb_series_budget(m->db);
         s->patience_ms = 0;
     }
-    return tsdb_cluster_version(m->db) >= CLUSTER_VERSION_5 &&
-           (s->patience_ms == 0 || m->now_ms < s->patience_ms);
+    return can_retire(m) && (s->patience_ms == 0 || m->now_ms < s->patience_ms);
 }
 
 void member_series_refused(struct member *m)
