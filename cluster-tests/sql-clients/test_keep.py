@@ -175,6 +175,18 @@ class Keep(fixture.ClientTest):
         for table in "water", "inside":
             self.assertIn("7d, 1h FOREVER", self.query(f"SHOW CREATE TABLE {table}"))
 
+    def test_what_may_follow_the_levels_of_a_database(self):
+        chunks = "SELECT drop_chunks('water', timestamptz '2024-01-02Z')"
+        for text in (f"BEGIN; {{}}; {chunks}; COMMIT", f"{{}}; VACUUM; {chunks}",
+                     f"BEGIN; {{}}; DROP DATABASE {self.new_database()}; COMMIT; {chunks}"):
+            name = self.new_database()
+            write(self.cluster, 0, name, "water flow=1")
+            self.run_program("psql", "-Xc", text.format(f"ALTER DATABASE {name} {KEEP}"),
+                             self.cluster.dsn(0, name))
+            self.assertEqual(self.cluster.psql(
+                "SELECT count(*) FROM water; SELECT sum(flow) FROM water WHERE time > '-infinity'",
+                database=name), "113\n200")
+
     def test_a_database_covers_a_table_that_appears_before_the_commit(self):
         self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 3d")
         create = "CREATE TABLE other (ts timestamptz PRIMARY KEY, v int)"

@@ -10,6 +10,7 @@
 #include "sql/functions/sql_cast.h"
 #include "sql/hypertables/retention_start.h"
 #include "sql/rollups/rollups.h"
+#include "sql/transaction/definition_locks.h"
 #include "sql/types/sql_time.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/rollup/delete_rule.h"
@@ -27,6 +28,7 @@ static const struct table *need_time_series(struct sql_call *call, unsigned righ
 void set_retention(struct sql_execution *x, const struct table *t, uint64_t ms, uint64_t start_ms)
 {
     struct table_draft d;
+    sql_spare_inserts(x, t);
     if (!table_draft_change(&d, x, t)) {
         return;
     }

@@ -200,6 +200,10 @@ bool rollup_freeze_readers(struct sql_execution *x, const struct table *t, int64
         f.own = sql_view_buckets(x->arena, t);
     }
     find_readers(&f);
+    if (!sql_failed(x->context) && table_has_history(t) &&
+        !sql_transaction_commit_levels(x->transaction, x->context, t->database)) {
+        return false;
+    }
     if (!await_clean(&f) || !lock_out_writers(&f) || !await_clean(&f)) {
         return false;
     }

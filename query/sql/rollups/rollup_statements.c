@@ -276,8 +276,8 @@ static void choose_tags(struct sql_execution *x, const struct sql_select *select
     struct table_draft d;
     bool is_empty = false;
     if (t != NULL && sql_dependent_rollup(x->context->catalog, t, NULL) == NULL &&
-        table_draft_change(&d, x, t) && sql_relation_is_empty(x, t, &is_empty) && is_empty &&
-        draft_set_tags(&d, tags)) {
+        !sql_relation_shows_rows(x, t) && table_draft_change(&d, x, t) &&
+        sql_relation_is_empty(x, t, &is_empty) && is_empty && draft_set_tags(&d, tags)) {
         table_draft_put(&d);
     }
 }

@@ -428,7 +428,9 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         keep_only_rows(x, before, name, k);
         return;
     }
-    bool waits = k->drops || (has_database_steps(x) && !is_whole_transaction(x));
+    /* Outside a block, the same message may go on with LOAD HISTORY or VACUUM, which allow no step. */
+    bool waits =
+        k->drops || (has_database_steps(x) && sql_transaction_status(x->transaction) != 'I');
     struct sql_list old_rows = describe_old_rows(x, before, name, k);
     if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context), waits)) {
         return;

@@ -5,6 +5,7 @@
 #include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
 #include "sql/statements/keep_clause.h"
+#include "sql/transaction/definition_locks.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/history.h"
 
@@ -173,6 +174,7 @@ bool alter_history_run(struct sql_execution *x, struct sql_named named,
         return false;
     }
     struct table_draft d;
+    sql_spare_inserts(x, named.table);
     if (h->retention_start != NULL) {
         if (sql_named_is(c, named, SQL_RELATION_TABLE) && table_draft_change(&d, x, named.table)) {
             retention_start_apply_option(&d, h->retention_start);

@@ -4,6 +4,7 @@
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/definition_locks.h"
 
 enum subject { OF_RELATION, OF_COLUMN, OF_CONSTRAINT, OF_NOTHING };
 
@@ -162,6 +163,7 @@ static void run_comment(struct sql_execution *x)
         return;
     }
     struct table_draft d;
+    sql_spare_inserts(x, named.table);
     if (named.table == NULL || !sql_named_is(x->context, named, s->kind) ||
         !sql_relations_are_available(x->context, "a comment") ||
         !table_draft_change(&d, x, named.table)) {

@@ -2,6 +2,7 @@
 /* DROP TABLE, DROP [MATERIALIZED] VIEW, DROP INDEX and DROP SEQUENCE. */
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/tables/table_changes.h"
+#include "sql/transaction/definition_locks.h"
 
 struct drop_statement {
     enum sql_relation_kind kind;
@@ -55,6 +56,7 @@ static void add_index(struct sql_removal *r, struct sql_named named)
                  named.index->name, named.index->name, named.table->name);
         sql_hint(r->x->context, "Use ALTER TABLE ... DROP CONSTRAINT.");
     }
+    sql_spare_inserts(r->x, named.table);
     sql_removal_add_constraint(r, named.table, named.index);
 }
 

@@ -7,6 +7,7 @@
 #include "proto/cluster_version.h"
 #include "sql/binder/binder.h"
 #include "sql/hypertables/hypertables.h"
+#include "sql/transaction/definition_locks.h"
 
 struct index_statement {
     struct sql_table_name name; /* for CREATE INDEX, the name of the table */
@@ -339,6 +340,9 @@ static void run_create(struct sql_execution *x)
     struct sql_named named = sql_named_find(x, s->name, SQL_RELATION_ANY, false);
     const struct table *t = named.table;
     struct table_draft d;
+    if (!s->index.is_unique) {
+        sql_spare_inserts(x, t);
+    }
     if (named.kind == SQL_RELATION_MATERIALIZED_VIEW && !s->index.is_unique) {
         sql_notify(x, "no index is created: a materialized view is found by its time and tags");
     } else if (t != NULL && sql_named_is(x->context, named, SQL_RELATION_TABLE) &&

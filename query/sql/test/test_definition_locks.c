@@ -18,6 +18,41 @@ TEST(definition_locks, ddl_waits_for_an_open_insert)
     }
 }
 
+/* A program may send these on a second connection, and commit only afterwards. */
+TEST(definition_locks, harmless_ddl_on_a_plain_table_does_not_wait)
+{
+    static const char *const statements[] = {
+        "CREATE INDEX i ON t (v); DROP INDEX i",
+        "COMMENT ON TABLE t IS 'c'",
+        "SELECT add_retention_policy('t', interval '200 years')",
+        "ALTER TABLE t KEEP ROWS FOR 200y, 1d FOREVER",
+    };
+    for (size_t i = 0; i < SQL_COUNT(statements); i++) {
+        struct rivals r;
+        rivals_open(&r, "");
+        EXPECT_OK(raise_cluster_version(&r.node.store, CLUSTER_VERSION_6));
+        EXPECT_DONE(&r.a, "CREATE TABLE t (ts timestamptz, k text, v int, PRIMARY KEY (ts, k))");
+        EXPECT_DONE(&r.b, "BEGIN; " NEW_ROW);
+        EXPECT_DONE(&r.a, statements[i]);
+        EXPECT_RUN(&r.b, "COMMIT; SELECT v FROM t", "COMMIT\n4");
+        rivals_close(&r);
+    }
+}
+
+TEST(definition_locks, a_view_of_a_hypertable_with_rows_does_not_wait)
+{
+    struct rivals r;
+    rivals_open(&r, "");
+    EXPECT_OK(raise_cluster_version(&r.node.store, CLUSTER_VERSION_6));
+    EXPECT_DONE(&r.a, "CREATE TABLE t (ts timestamptz, k text, v int) WITH (tsdb.hypertable)");
+    EXPECT_DONE(&r.b, NEW_ROW);
+    EXPECT_DONE(&r.b, "BEGIN; " NEW_ROW);
+    EXPECT_DONE(&r.a, "CREATE MATERIALIZED VIEW sums AS SELECT time_bucket('1h', ts), k, sum(v) "
+                      "FROM t GROUP BY 1, 2 WITH NO DATA");
+    EXPECT_RUN(&r.b, "COMMIT; SELECT sum FROM sums", "COMMIT\n8");
+    rivals_close(&r);
+}
+
 TEST(definition_locks, an_insert_that_has_waited_uses_the_new_definition)
 {
     for (int kind = 0; kind < TESTED_KIND_COUNT; kind++) {

@@ -5,6 +5,7 @@
 #include "proto/cluster_version.h"
 #include "sql/session/sql_session.h"
 #include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/table_role.h"
 
 /* A rerun discards what the statement itself has read. */
 static bool may_rerun(struct sql_transaction *t)
@@ -74,6 +75,14 @@ bool sql_lock_for_copy(struct sql_execution *x, const struct table *table, bool 
 bool sql_lock_out_inserts(struct sql_execution *x, const struct table *table)
 {
     return lock_table(x, table, LOCK_ACCESS_EXCLUSIVE);
+}
+
+void sql_spare_inserts(struct sql_execution *x, const struct table *table)
+{
+    if (table != NULL && table_is_base_table(table) && table_traits(table)->replaces_duplicates &&
+        !table->declared.needs_sql) {
+        x->transaction->statement->spared_id = table->id;
+    }
 }
 
 bool sql_await_definitions(struct sql_execution *x, const struct table *table)

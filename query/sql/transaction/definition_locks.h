@@ -21,5 +21,8 @@ bool sql_lock_for_copy(struct sql_execution *x, const struct table *table, bool 
 bool sql_lock_out_inserts(struct sql_execution *x, const struct table *table);
 /* For other DDL on a plain table. Waits for a validation or a rewrite, and keeps no lock. */
 bool sql_await_definitions(struct sql_execution *x, const struct table *table);
+/* For DDL that changes no field and no rule of 'table', before it locks. Open inserts into a plain
+ * table stay valid, so the statement then locks in the mode EXCLUSIVE, and does not wait for them. */
+void sql_spare_inserts(struct sql_execution *x, const struct table *table);
 
 #endif

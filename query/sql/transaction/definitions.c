@@ -193,6 +193,61 @@ static bool define_now(struct sql_transaction *t, struct sql_context *c,
     return true;
 }
 
+/* --- the KEEP of a database, which changes nothing when it is applied a second time --- */
+
+static bool next_definition(struct cursor *steps, struct definition_step *out)
+{
+    struct step step;
+    return steps->size > 0 && transaction_next_step(steps, &step, NULL) == ERR_OK &&
+           definition_step_read(step.body, out, NULL) == ERR_OK;
+}
+
+/* Whether the DDL steps can be replayed on the private catalog of a deferral, which has them. */
+static bool are_steps_repeatable(const struct sql_transaction *t)
+{
+    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
+    bool are = true;
+    for (struct definition_step d; next_definition(&steps, &d);) {
+        are &= d.command == COMMAND_KEEP_HISTORY;
+    }
+    return are;
+}
+
+static bool adds_levels(struct sql_transaction *t, const struct catalog *own, struct bytes name)
+{
+    struct catalog *applied = t->backend->catalog(t->backend->self);
+    const struct database *old = catalog_find_database(applied, name);
+    const struct database *now = catalog_find_database(own, name);
+    bool adds = old != NULL && now != NULL && now->history.level_count > old->history.level_count;
+    catalog_unref(applied);
+    return adds;
+}
+
+bool sql_transaction_commit_levels(struct sql_transaction *t, struct sql_context *c,
+                                   const char *database)
+{
+    struct sql_definition keep = {.kind = COMMAND_KEEP_HISTORY};
+    size_t count = 0;
+    struct cursor steps = cursor_of(buf_bytes(&t->definitions.steps));
+    for (struct definition_step d; next_definition(&steps, &d);) {
+        if (d.command == keep.kind && bytes_equal(d.database, bytes_str(database))) {
+            keep.body = d.body;
+            count++;
+        }
+    }
+    /* A table that this transaction has closed would refuse the command. */
+    if (count != 1 || t->closures.count > 0 || !sql_transaction_may_move(t) ||
+        !adds_levels(t, c->catalog, bytes_str(database))) {
+        return true;
+    }
+    struct err refusal;
+    if (!define_now(t, c, &keep, &refusal)) {
+        return sql_fail_with(c, &refusal);
+    }
+    sql_transaction_finish_definitions(t);
+    return sql_transaction_ask_rerun(t, c, "the levels of history had to be created first");
+}
+
 /* --- choosing when DDL takes effect --- */
 
 /* A database's DROP HISTORY, which has no start or retention, remains a command of its own where it
@@ -256,7 +311,7 @@ bool sql_transaction_define(struct sql_transaction *t, struct sql_context *c,
     if ((waits || t->definitions.steps.size > 0) && can_be_step(t, definition)) {
         return define_later(t, c, definition, true, refusal);
     }
-    if (waits && t->definitions.steps.size > 0) {
+    if (waits && !are_steps_repeatable(t)) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "%s cannot follow DDL on a table in a transaction", definition->statement);
         sql_hint(c, "Commit the transaction first.");

@@ -73,6 +73,8 @@ bool sql_relation_validate_not_null(struct sql_execution *x, const struct table 
  * transaction has any. */
 bool sql_relation_validate_fill(struct sql_execution *x, const struct table *removed,
                                 const struct table *t, struct sql_list converted);
+/* Whether the transaction sees a row. Takes no lock. Also false after an error. */
+bool sql_relation_shows_rows(struct sql_execution *x, const struct table *t);
 /* Sets *is_empty if the table has no rows. From then on, other sessions cannot change the table. */
 bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool *is_empty);
 /* Deletes all rows, and does not look at foreign keys that refer to them. */

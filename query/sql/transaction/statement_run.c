@@ -223,6 +223,9 @@ void sql_transaction_want_table(struct sql_transaction *t, const struct table *t
                                 enum lock_mode mode)
 {
     struct sql_statement_run *s = t->statement;
+    if (table->id == s->spared_id && mode == LOCK_ACCESS_EXCLUSIVE) {
+        mode = LOCK_EXCLUSIVE;
+    }
     struct lock lock = table_lock(table_relation_id(table), mode);
     if (sql_transaction_has_created(t, lock.key) || sql_locks_holds(t->locks, lock)) {
         return;

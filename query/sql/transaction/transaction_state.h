@@ -81,6 +81,7 @@ struct sql_statement_run {
     unsigned attempt;
     enum sql_barrier barrier;
     size_t lock_savepoint;  /* the transaction's locks when the barrier was skipped */
+    uint64_t spared_id;     /* the table of sql_spare_inserts(), or 0 */
     size_t kept_lock_count; /* the first locks, which a commit within the statement keeps */
     bool is_first;          /* the transaction was fresh when the statement began */
     bool only_inserts;      /* the statement is an INSERT or COPY without changes in WITH */
@@ -269,6 +270,11 @@ void sql_transaction_drop_snapshot(struct sql_transaction *t);
 
 /* As sql_transaction_definitions(), without the temporary relations. */
 struct catalog *sql_transaction_shared_definitions(struct sql_transaction *t);
+/* For a statement that needs the stored levels of a database's history. If the transaction's KEEP
+ * of that database adds levels, commits that KEEP ahead of it and asks for a rerun. A rollback then
+ * warns that the KEEP stays. Returns whether the statement can go on. */
+bool sql_transaction_commit_levels(struct sql_transaction *t, struct sql_context *c,
+                                   const char *database);
 /* Forgets the deferred definitions from number 'count' on. */
 void sql_transaction_keep_deferred(struct sql_transaction *t, size_t count);
 

@@ -76,17 +76,24 @@ static void begin_query(struct sql_execution *x, struct sql_inner *inner, const 
     sql_inner_put_table(inner, t);
 }
 
-bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool *is_empty)
+bool sql_relation_shows_rows(struct sql_execution *x, const struct table *t)
 {
     struct sql_inner inner;
     struct finding finding = {0};
-    if (!close_table(x, t)) {
+    if (!sql_transaction_pin(x->transaction, x->context, false)) {
         return false;
     }
     begin_query(x, &inner, t);
-    bool ok = find(x, NULL, &inner, &finding);
-    *is_empty = !finding.is_found;
-    return ok;
+    return find(x, NULL, &inner, &finding) && finding.is_found;
+}
+
+bool sql_relation_is_empty(struct sql_execution *x, const struct table *t, bool *is_empty)
+{
+    if (!close_table(x, t)) {
+        return false;
+    }
+    *is_empty = !sql_relation_shows_rows(x, t);
+    return !sql_failed(x->context);
 }
 
 bool sql_relation_validate_not_null(struct sql_execution *x, const struct table *t,
