@@ -19,7 +19,20 @@ from harness.upgrade_cluster import COMMITS, execute
 EXCLUDED = (r"^cluster\.(cluster-tests|life|tls.failover|upgrade|docker|console|demo|"
             r"manual.(readme|tutorial|metrics))")
 KEEP_NOTHING = '("SET CLUSTER SETTING ts.checkpoint.keep = 0")'
-# A file, a pattern and its replacement.
+# The end of a file's path, a pattern and its replacement.
+DIFFERENCES_OF_BOTH = [
+    # The survivors of a failover keep their locks.
+    ("sql_locks.py", "def test_a_failover_closes", "def omitted_a_failover_closes"),
+    # There are more methods than the release's list has.
+    ("test_login.py", r"assertEqual(?=\(set\(matrix.CALLS\))", "assertLessEqual"),
+    # A node that restarts without a majority may know its users, and then asks for a login.
+    ("test_login.py", r'(?<="GET /metrics"\):\n)( +self.assert)Equal(.*), 503\)',
+     r'\1In\2, (401, 503) if "metrics" in what else (503,))'),
+    # Long text is compressed, so hexadecimal digits take half the space.
+    ("backup.py", r"noise.randbytes\(500\)", "noise.randbytes(1000)"),
+    # A hint has other words.
+    ("test_tool_statements.py", "HINT:  Use public", "HINT:  Use the schema public"),
+]
 DIFFERENCES_0_4 = [
     # Kept checkpoints hold dropped and deleted rows for a day.
     ("backup.py", r"(?=load\(node, 0, 40000\))", f"node.psql{KEEP_NOTHING}; "),
@@ -36,23 +49,34 @@ DIFFERENCES_0_4 = [
     ("sql-clients/test_downsampling.py", r"(?<=deletes the rows before \.\*\\n)(?=\)\{2\})",
      r"(NOTICE: .* reaches expired times .*\\n)?"),
     ("metrics/test_promql.py", r"(START \+ 3 \* HOUR\)), \(\{\}, \[\]\)", r"\1[0], {}"),
-    # The survivors of a failover keep their locks.
-    ("sql_locks.py", "def test_a_failover_closes", "def omitted_a_failover_closes"),
     # Messages use PostgreSQL's term.
     ("sql_users.py", "has no right", "has no privilege"),
     ("mqtt.py", "has no right", "has no privilege"),
-    # There are more methods and metrics than the release's lists have.
-    ("test_login.py", r"assertEqual(?=\(set\(matrix.CALLS\))", "assertLessEqual"),
+    # There are more metrics than the release's page has.
     ("mqtt.py", 'ROOT / "docs/reference/mqtt.md"', f'ROOT / "{ROOT}/docs/reference/mqtt.md"'),
 ]
-DIFFERENCES = {"0.4.0": DIFFERENCES_0_4, "0.5.0": []}
+DIFFERENCES_0_5 = [
+    # Requests that were refused now work.
+    ("test_rules.py", r'.*"more than 1000 alerts"\),\n', ""),
+    ("restore_statement.py", r'fails\("55000", (".*; RESTORE TABLE k"), "no key"\)', r"sql(\1)"),
+    ("influx_policies.py", r'(?<=daily ON own DEFAULT"\)\[0\],)\s+400', " 200"),
+    # A query warns if it cuts a bucket of history.
+    ("keeping.py", r"(?=notices.append\(\(notice.severity)",
+     'if "may be inexact" not in notice.message_primary: '),
+    # An import leaves a node that hangs before the first write.
+    ("hung_nodes.py", r"in \(statement, write\):", "in (statement,):"),
+    # The help fits one screen.
+    ("first_start.py", '"tidemark help"', '"tidemark help --all"'),
+]
+DIFFERENCES = {"0.4.0": DIFFERENCES_OF_BOTH + DIFFERENCES_0_4,
+               "0.5.0": DIFFERENCES_OF_BOTH + DIFFERENCES_0_5}
 
 
 def prepare(folder, programs, release):
     execute("git", "-C", ROOT, "archive", f"--output={folder}/source.tar", COMMITS[release])
     execute("tar", "-xf", folder / "source.tar", "-C", folder)
     for name, pattern, replacement in DIFFERENCES[release]:
-        path = folder / "cluster-tests" / name
+        (path,) = (folder / "cluster-tests").rglob(name)
         text, count = re.subn(pattern, replacement, path.read_text())
         assert count > 0, f"{name} lacks {pattern}"
         path.write_text(text)

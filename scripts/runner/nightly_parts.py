@@ -129,8 +129,9 @@ PARTS = [
          ["scripts/build-go-peers duckdb prometheus otel-sender collectors",
           *build_with_releases("dev")],
          [tests(22, 30, ctest("dev", "-L nightly"))]),
-    Part("clients", "the client-side tests of release 0.4.0", build("dev"), [
-        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0")]),
+    Part("clients", "the client-side tests of releases 0.4.0 and 0.5.0", build("dev"), [
+        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0"),
+        tests(9, 105, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.5.0")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
          [simulate(2, 200, {"--tables": 3000, "--slow-links --tables": 500,
                             "--slow-links": 2000})]),
