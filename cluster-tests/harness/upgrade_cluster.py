@@ -40,6 +40,12 @@ def execute(*command):
     return done
 
 
+def rewrite_parts(cluster, database="defaultdb"):
+    """Finalizes, and stores all rows of the database in the newest formats."""
+    cluster.run("--timeout=60s", "upgrade", "finalize", "--yes")
+    cluster.psql("CHECKPOINT; VACUUM FULL", database=database)
+
+
 class UpgradeCluster(SqlCluster):
     """Its nodes begin with the programs 'old'. From then on, run() and start() use 'new'."""
 

@@ -8,7 +8,7 @@ import unittest
 from urllib.parse import quote
 
 from harness import SqlCluster
-from harness.upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, execute
+from harness.upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, execute, rewrite_parts
 
 SCHEMA = """
 CREATE TABLE sites (id serial PRIMARY KEY, name text UNIQUE, visits int);
@@ -54,14 +54,19 @@ CONTINUOUS_QUERY = ("CREATE CONTINUOUS QUERY hourly ON plant BEGIN "
 
 
 class RollingUpgrade(unittest.TestCase):
-    def start(self, old, new):
+    queries = BUCKETS  # whose answers never change
+
+    def fill(self):
+        self.cluster.psql(SCHEMA + Load.TABLE)
+
+    def start(self, old, new, *flags):
         """Starts three nodes of the release, and makes a backup, a dump and an export with it."""
         self.old, self.new = old, new
         self.archive = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-archive-"))
         c = self.cluster = self.enterContext(
-            UpgradeCluster(old, new, flags=[f"--archive-dir={self.archive}"]))
-        c.psql(SCHEMA + Load.TABLE)
-        self.buckets = c.psql(BUCKETS)
+            UpgradeCluster(old, new, flags=[f"--archive-dir={self.archive}", *flags]))
+        self.fill()
+        self.answers = c.psql(self.queries)
         self.change_count = 0
         self.change(0)
         c.run_with(old, "backup", f"{c.folder}/backup")
@@ -97,7 +102,7 @@ class RollingUpgrade(unittest.TestCase):
     def check(self, version):
         c = self.cluster
         for node in range(c.count):
-            self.assertEqual(c.psql(BUCKETS, node), self.buckets)
+            self.assertEqual(c.psql(self.queries, node), self.answers)
             self.assertEqual(c.psql("SELECT visits FROM sites", node), str(self.change_count))
         self.assertEqual(c.version(), version)
 
@@ -127,7 +132,7 @@ class RollingUpgrade(unittest.TestCase):
         self.assertEqual(c.psql("RESTORE TABLE sites AS old FROM BACKUP 'nodelocal://1/b'"),
                          "old|t|1|0")
         for database in ("dumped", "imported", "restored"):
-            self.assertEqual(c.psql(BUCKETS, database=database), self.buckets)
+            self.assertEqual(c.psql(self.queries, database=database), self.answers)
         self.check_restore(1)
         for count in (2, self.change_count):
             self.check_restore(count, f"--archive={self.archive}", f"--target-name=change {count}")
@@ -137,5 +142,7 @@ class RollingUpgrade(unittest.TestCase):
         execute(f"{self.new}/tidemarkd", "restore", f"{self.cluster.folder}/backup", node.data(0),
                 "--name=n1", *SMALL_LOGS, *flags)
         with node:
-            self.assertEqual(node.psql(BUCKETS), self.buckets)
+            self.assertEqual(node.psql(self.queries), self.answers)
             self.assertEqual(node.psql("SELECT visits FROM sites"), str(change_count))
+            rewrite_parts(node)
+            self.assertEqual(node.psql(self.queries), self.answers)

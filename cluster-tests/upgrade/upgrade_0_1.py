@@ -11,7 +11,7 @@ import shutil
 import signal
 import unittest
 
-from harness.upgrade_cluster import SMALL_LOGS, UpgradeCluster, execute, released
+from harness.upgrade_cluster import SMALL_LOGS, UpgradeCluster, execute, released, rewrite_parts
 from harness import take_programs
 
 NEW = take_programs()
@@ -54,7 +54,7 @@ class Copies(unittest.TestCase):
         node.start_all()
         self.assertEqual(node.version(), 1)
         self.check_rows(node, rows, count)
-        node.finalize()
+        rewrite_parts(node, "d")
         node.restart(0, NEW)
         self.check_rows(node, rows, count)
 
@@ -68,6 +68,20 @@ class Copies(unittest.TestCase):
         (drop,) = csv.DictReader(dump.stdout.splitlines())
         (archive / "tsdb").symlink_to(self.folder / "backup/tsdb")
         self.check_salvage(archive, self.all_rows, 3, f"--until={int(drop['index']) - 1}")
+
+    def test_the_parts_of_a_directory_are_rewritten(self):
+        with UpgradeCluster(OLD, OLD, 1) as node:
+            node.run("db", "create", "d")
+            node.run(*TABLE)
+            rows = self.add(node, f"2020-01-01T00:00:00Z,a,0.1,{'long text ' * 20}")
+            node.run_with(OLD, "checkpoint")
+            node.new, node.has_sql = NEW, True
+            node.restart(0, NEW)
+            parts = set(pathlib.Path(node.data(0)).rglob("part-*"))
+            rewrite_parts(node, "d")
+            self.assertEqual({part.exists() for part in parts}, {False})
+            node.restart(0, NEW)
+            self.check_rows(node, rows, 1)
 
     def test_an_export_is_imported(self):
         (self.folder / "export.csv").write_text(self.all_rows)

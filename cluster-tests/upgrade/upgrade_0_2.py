@@ -15,7 +15,7 @@ import tempfile
 import unittest
 
 from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
-from harness.upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, released
+from harness.upgrade_cluster import SMALL_LOGS, Load, UpgradeCluster, released, rewrite_parts
 
 NEW = take_programs()
 OLD = released("0.2.0")
@@ -156,7 +156,11 @@ class Upgrade(unittest.TestCase):
         done = self.restore(programs, backup, node.data(0), *flags)
         with node:
             self.assertEqual(done.returncode, 0, done.stderr)
-            self.check_users(node, 0, self.points[point] if point else self.rows)
+            rows = self.points[point] if point else self.rows
+            self.check_users(node, 0, rows)
+            if (runs or programs) == NEW:
+                rewrite_parts(node)
+                self.check_users(node, 0, rows)
 
     def check_finalize_is_refused(self, leader):
         self.cluster.lead(leader)
@@ -236,11 +240,14 @@ class Upgrade(unittest.TestCase):
         c.run("archive", "list", str(self.archive))
         c.run("backup", "verify", str(self.folder / "old"))
         self.check_restore(NEW, "old")
+        self.check_restore(NEW, "old", point="old")
         self.check_restore(OLD, "old", point="rolled back")
         self.assertIn("run a newer tidemarkd", self.restore(OLD, "old", self.folder / "x").stderr)
         c.psql("VACUUM t; SELECT count(*) FROM pg_logical_slot_get_changes('s', NULL, NULL)")
         self.assertEqual((self.dead_rows(0), numbers(c.psql(ROWS)), c.psql(CHANGES)),
                          (0, self.rows, ""))
+        rewrite_parts(c)
+        self.check_users(c, 2, self.rows)
 
     def test_an_export_is_imported_before_and_after_the_finalization(self):
         c = self.cluster

@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 from harness import WAIT_SECONDS, Failure, SqlCluster, take_programs
-from harness.upgrade_cluster import SMALL_LOGS, UpgradeCluster, released
+from harness.upgrade_cluster import SMALL_LOGS, UpgradeCluster, released, rewrite_parts
 
 NEW = take_programs()
 OLD = released("0.3.0")
@@ -102,11 +102,11 @@ class Upgrade(unittest.TestCase):
         c = self.cluster
         c.psql(SCHEMA)
         self.change(0)
-        c.run("--timeout=60s", "backup", f"{self.folder}/old")
+        c.run_with(OLD, "backup", f"{self.folder}/old")
         buckets = c.psql(BUCKETS)
         dump = subprocess.run(["pg_dump", c.dsn()], check=True, capture_output=True, text=True,
                               timeout=WAIT_SECONDS).stdout
-        c.run("--timeout=60s", "export", "defaultdb", f"{self.folder}/export")
+        c.run_with(OLD, "export", "defaultdb", f"{self.folder}/export")
 
         c.restart(0, NEW, signal.SIGKILL)
         for leader in (1, 0):
@@ -126,11 +126,15 @@ class Upgrade(unittest.TestCase):
         self.check_features_work(c, 10)
         c.restart(2, NEW, signal.SIGKILL)
         self.check(6)
+        rewrite_parts(c)
+        self.check(6)
         self.assertEqual(c.psql(BUCKETS), buckets)
         self.check_copies(dump, buckets)
 
         c.run("--timeout=60s", "backup", f"{self.folder}/new")
         with self.restore("old") as node:
+            self.assertEqual(node.psql(BUCKETS), buckets)
+            rewrite_parts(node)
             self.assertEqual(node.psql(BUCKETS), buckets)
         with self.restore("new") as node:
             self.check_features_work(node, 11)

@@ -11,7 +11,7 @@ import signal
 import unittest
 
 from harness import Failure, take_programs
-from harness.upgrade_cluster import released
+from harness.upgrade_cluster import released, rewrite_parts
 from rolling_upgrade import CONTINUOUS_QUERY, VERSION_5_FEATURES, RollingUpgrade
 
 NEW = take_programs()
@@ -55,6 +55,8 @@ class Upgrade(RollingUpgrade):
         self.use_version_5()
         self.change(2)
         c.restart(2, NEW, signal.SIGKILL)
+        self.check(6)
+        rewrite_parts(c)
         self.check(6)
         self.check_load()
         self.check_copies()
