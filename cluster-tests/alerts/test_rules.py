@@ -7,6 +7,7 @@
 import base64
 import json
 import pathlib
+import re
 import signal
 import subprocess
 import tempfile
@@ -201,6 +202,27 @@ class Statements(AlertCase):
         done = self.nodes.run("import", f"{folder}/export", "--database=copy")
         self.assertIn('names the receiver "chat", which this node lacks', done.stderr)
         self.assertEqual(rules(database="copy"), before)
+
+    def test_restore_doubles_no_rule_and_names_those_that_it_leaves_out(self):
+        def load(file, *names):
+            rules = ", ".join(f"RECORD {name} AS PROMQL 'up'" for name in names)
+            return f"CREATE OR REPLACE RULES {file} (GROUP g ({rules}))"
+
+        self.start()
+        self.put("a", 0)
+        for text in (load("old", "moved"), load("f", "stays", "removed"),
+                     *(f"CREATE ALERT {name} {HOT}" for name in ("paused", "changed", "dropped")),
+                     "DROP TABLE t", load("new", "moved"), "DROP RULES old", load("f", "stays"),
+                     "ALTER ALERT paused PAUSE", "CREATE OR REPLACE ALERT changed AS PROMQL 'up'",
+                     "DROP ALERT dropped", "CREATE CONTINUOUS QUERY dropped AS "
+                     "'BEGIN SELECT mean(v) INTO b FROM a GROUP BY time(1h) END'"):
+            self.sql(text)
+        for mode in ("DRY RUN", ""):
+            self.sql(f"RESTORE DATABASE defaultdb {mode}")
+            self.assertCountEqual(re.findall(r'rule "(\w+)" is not restored', self.notices),
+                                  ["changed", "removed"], mode)
+        self.assertCountEqual([row["name"] for row in self.sql("SHOW RULES")],
+                              ["moved", "stays", "paused", "changed", "dropped", "dropped"])
 
 
 class Failures(AlertCase):

@@ -617,17 +617,42 @@ void rule_export(struct sql_execution *x, const char *database, struct buf *out)
     rule_list_deinit(&rules);
 }
 
-/* A file of rules counts as a whole. */
-static bool has_like(const struct rule_list *rules, const struct rule *r)
+/* A file of rules counts as a whole. Twins in two files would record each sample twice. */
+static bool is_in_the_way(const struct rule *live, const struct rule *r)
 {
-    for (size_t i = 0; i < rules->count; i++) {
-        const struct rule *other = rules->items[i];
-        if (strcmp(other->file, r->file) == 0 &&
-            (r->file[0] != 0 || strcmp(other->name, r->name) == 0)) {
-            return true;
+    bool has_name = live->is_continuous == r->is_continuous && strcmp(live->name, r->name) == 0;
+    return (strcmp(live->file, r->file) == 0 && (r->file[0] != '\0' || has_name)) ||
+           (r->records && rule_is_twin(live, r));
+}
+
+/* The rule may have been paused, or moved to another file. */
+static bool is_same(const struct rule *live, const struct rule *r)
+{
+    return rule_is_twin(live, r) && live->every_ms == r->every_ms && live->keep_ms == r->keep_ms &&
+           live->offset_ms == r->offset_ms && live->limit == r->limit &&
+           strcmp(live->receivers, r->receivers) == 0 &&
+           bytes_equal(live->annotations, r->annotations);
+}
+
+static const struct rule *find_live(const struct rule_list *live, const struct rule *r,
+                                    bool (*matches)(const struct rule *live, const struct rule *r))
+{
+    for (size_t i = 0; i < live->count; i++) {
+        if (matches(live->items[i], r)) {
+            return live->items[i];
         }
     }
-    return false;
+    return NULL;
+}
+
+static void warn_of_unrestored(struct sql_execution *x, const struct rule *r,
+                               const struct rule *live)
+{
+    bool is_file = live->file[0] != '\0';
+    WARN(x,
+         "rule \"%s\" is not restored, because the live %s \"%s\" differs from the source; to get "
+         "the old one, drop the live one and repeat the statement",
+         r->name, is_file ? "rule file" : "rule", is_file ? live->file : live->name);
 }
 
 void rule_print_missing(struct sql_execution *x, const char *database, struct bytes stored,
@@ -635,16 +660,24 @@ void rule_print_missing(struct sql_execution *x, const char *database, struct by
 {
     struct rule_list live = {0};
     struct rule_list missing = {0};
+    size_t count = 0;
     bool is_listed = rule_store_list(x->context, database, &live);
     for (struct cursor in = cursor_of(stored); is_listed && in.size > 0;) {
         struct rule *r = rule_decode(cursor_blob(&in));
         if (r == NULL) {
             WARN(x, "a rule of \"%s\" has an unknown format, and is not restored", database);
-        } else if (has_like(&live, r)) {
-            rule_unref(r);
-        } else {
-            rule_list_add(&missing, r);
+        } else if (find_live(&live, r, is_same) == NULL) {
+            const struct rule *other = find_live(&live, r, is_in_the_way);
+            if (other == NULL) {
+                rule_list_add(&missing, rule_ref(r));
+            } else if (++count <= RULES_NAMED_MAX) {
+                warn_of_unrestored(x, r, other);
+            }
         }
+        rule_unref(r);
+    }
+    if (count > RULES_NAMED_MAX) {
+        WARN(x, "further rules that are not restored: %zu", count - RULES_NAMED_MAX);
     }
     rule_list_sort(&missing);
     rule_print_all(&missing, out);
