@@ -200,6 +200,26 @@ class Nodes(AlertCase):
                                        "narrow the query")
         self.shown("SHOW RULES", name="a")
 
+    def test_a_restart_records_no_sample_between_the_regular_ones(self):
+        def load(value):
+            self.sql("CREATE OR REPLACE RULES f ("
+                     f"GROUP g EVERY 365d (RECORD r OFFSET 0 AS PROMQL '{value}'), "
+                     "GROUP h EVERY 365d (RECORD s OFFSET 0 AS PROMQL 'time()', "
+                     "ALERT fresh OFFSET 0 NOTIFY chat AS PROMQL 's == time()'))")
+            self.shown("SELECT value FROM promql('r')", value=value)
+
+        self.start()
+        load("1")
+        self.message("fresh")
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
+        self.nodes.start_all()
+        for name in ("r", "fresh"):
+            self.shown("SHOW RULES", name=name, state="ok")
+        self.assertEqual([row["state"] for row in self.sql("SHOW ALERTS")], ["firing"])
+        load("2")
+        self.assertEqual(self.sql("SELECT value FROM promql('sum_over_time(r[1h])')"),
+                         [{"value": "3"}])
+
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])
         nodes.variables[0] = {"TIDEMARK_WEBHOOK": f"lone=http://{nodes.https[0]}/"}

@@ -24,6 +24,7 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
+    bool is_changed; /* since its last run, it is new or replaced, or may have become an heir */
     bool has_result; /* since it was loaded, and since a rule of its name was removed */
     int64_t run_ms;  /* 0: it has not run on this leader */
     uint64_t duration_us;

@@ -30,6 +30,7 @@ struct run {
     int64_t time_ms;
     int64_t clock_ms; /* the wall clock minus the monotonic one at the start */
     bool is_late;     /* it stands for a time in an outage, so it only records */
+    bool is_extra;    /* it lies between two times of its group, so it records nothing */
     bool is_all_due;  /* a continuous query has sent later ones back */
     enum step step;
     bool is_waiting; /* for the task or the write */
@@ -268,13 +269,15 @@ static void take_result(struct run *run)
     if (s == NULL || run->error.message[0] != '\0' || s->rule->is_continuous) {
         return;
     }
-    run->is_result_taken = true;
     if (s->rule->records) {
         rule_query_describe_shortfall(&run->query, run->query.seen.count, run->shortfall);
     } else if (!rule_state_is_behind(a, s) && !has_jumped) {
         take_alerts(run, s);
     }
-    start_write(run);
+    if (!s->rule->records || !run->is_extra) {
+        run->is_result_taken = true;
+        start_write(run);
+    }
 }
 
 static void clear_rule(struct run *run)
@@ -305,6 +308,7 @@ static void conclude(struct run *run, struct rule_state *s)
     }
     mem_free(s->remark);
     s->remark = fault->text[0] != '\0' ? mem_strdup(fault->text) : NULL;
+    s->is_changed &= run->is_late || run->is_extra;
     s->run_ms = run->time_ms;
     s->duration_us = io_monotonic_us(a->service->io) - run->start_us;
     a->rules.run_count++;
@@ -405,6 +409,23 @@ static bool advance(struct run *run)
     return !run->is_waiting;
 }
 
+/* After an outage, each group runs at once. A sample between its regular ones would count twice in
+ * sum_over_time(). It is needed only by a changed rule, by a failing rule that must show that it can
+ * write, and by a later alerting rule, which may read it. */
+static bool needs_samples(const struct run *run)
+{
+    bool records = false;
+    for (size_t i = 0; i < run->rules.count; i++) {
+        const struct rule *r = run->rules.items[i];
+        const struct rule_state *s = rule_states_find(&run->alerting->rules, r->id);
+        if (s != NULL && (r->records ? s->is_changed || s->failure.count > 0 : records)) {
+            return true;
+        }
+        records |= r->records;
+    }
+    return false;
+}
+
 static struct run *add_run(struct rule_runs *r)
 {
     struct run *run = mem_zalloc(sizeof *run);
@@ -454,6 +475,7 @@ void rule_runs_advance(struct rule_runs *r)
         for (size_t i = 0; i < job->count; i++) {
             rule_list_add(&run->rules, rule_ref(all->rules.items[job->first + i]));
         }
+        run->is_extra = !run->is_late && time_ms < job->recorded_ms && !needs_samples(run);
         if (advance(run)) {
             remove_run(&r->first);
         }

@@ -254,6 +254,7 @@ static void retire(struct alerting *a, struct rule_state *s)
         if (strcmp(heir->rule->name, r->name) == 0 &&
             strcmp(heir->rule->database, r->database) == 0) {
             heir->has_result = false;
+            heir->is_changed = true;
             scheduler_find(&all->scheduler, rule_group_key(heir->rule))->due_ms = 0;
         }
     }
@@ -327,8 +328,10 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
     for (size_t i = 0; i < count; i++) {
         struct rule *r = states[i].rule;
         struct rule_state *old = rule_states_find(s, r->id);
+        states[i].is_changed = s->is_loaded;
         if (old != NULL) {
             states[i] = *old;
+            states[i].is_changed |= !bytes_equal(old->rule->encoded, r->encoded);
             states[i].rule = r;
             states[i].due_ms = 0; /* a continuous query may have been created again */
             *old = (struct rule_state){.rule = old->rule};

@@ -54,6 +54,7 @@ void scheduler_set(struct scheduler *s, struct scheduled_job *jobs, size_t count
         jobs[i].owed_ms = old != NULL && jobs[i].records ? old->owed_ms : 0;
         if (old != NULL && old->every_ms == jobs[i].every_ms) {
             jobs[i].due_ms = old->due_ms;
+            jobs[i].recorded_ms = old->recorded_ms;
             jobs[i].missed_count = old->missed_count;
         }
     }
@@ -184,6 +185,7 @@ static void resume(struct scheduler *s, size_t lane, int64_t now_ms)
         struct scheduled_job *job = &s->jobs[i];
         if (job->lane == lane) {
             job->due_ms = job->owed_ms <= now_ms ? job->owed_ms : 0;
+            job->recorded_ms = job->owed_ms;
             job->owed_ms = 0;
         }
     }
@@ -283,6 +285,7 @@ void scheduler_shift(struct scheduler *s, int64_t jump_ms)
     for (size_t i = 0; i < s->count; i++) {
         shift(&s->jobs[i].due_ms, jump_ms);
         shift(&s->jobs[i].owed_ms, jump_ms);
+        shift(&s->jobs[i].recorded_ms, jump_ms);
     }
     for (size_t i = 0; i < s->lane_count; i++) {
         shift(&s->lanes[i].resume_ms, jump_ms);

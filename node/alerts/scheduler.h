@@ -35,6 +35,7 @@ struct scheduled_job {
     size_t first, count; /* for the owner */
     int64_t due_ms;      /* 0: at once */
     int64_t owed_ms;     /* the first time that it has missed in an outage; 0: none */
+    int64_t recorded_ms; /* after an outage, it has recorded all its times before this one */
     size_t lane;
     uint64_t missed_count;
 };
