@@ -101,6 +101,21 @@ static int64_t old_cutoff(const struct restorer *r, const struct table *old)
     return cutoff;
 }
 
+/* Returns the end of the live buckets whose rows the copy may have dropped. Writes are dropped as
+ * soon as they are due, which is before an expiry moves the table's cutoff. */
+static int64_t overdue_end(const struct restorer *r, const struct restore_item *item,
+                           const struct bucket_map *map, const struct version *v)
+{
+    const struct restore_item *table = restore_table_of(r, item);
+    const struct rollup_definition *d = &map->live->declared.rollup;
+    if (table == NULL || !table->has_overdue_rows || d->parent_id != 0) {
+        return INT64_MIN;
+    }
+    int64_t due = table_floor_at(map->fields.live, v->rollups->time_ms);
+    return end_before(r, map->live,
+                      rollup_round_down(&(struct bucket_scale){d->width, d->origin}, due));
+}
+
 bool restore_freeze(struct restorer *r, struct restore_item *item)
 {
     int64_t end = later(old_end(r, item), end_before(r, item->old, old_cutoff(r, item->old)));
@@ -119,6 +134,7 @@ bool restore_freeze(struct restorer *r, struct restore_item *item)
             bucket_convert_time(map.converter, rollup_frozen_in(r->source.view, item->old));
         item->frozen = later(rollup_frozen_in(v, view), bucket_convert_time(map.converter, end));
         if (!restore_is_planning(r)) {
+            item->frozen = later(item->frozen, overdue_end(r, item, &map, v->version));
             raise_boundary(r, item, &map, v);
         }
     }

@@ -98,16 +98,18 @@ static void copy_buckets(struct restorer *r, const struct restore_source *s)
     }
 }
 
-/* Rows that have expired during a long copy live on in their buckets. */
+/* Rows and finer buckets that have expired during the copy live on in the buckets over them. */
 static void copy_overdue_buckets(struct restorer *r)
 {
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
         struct restore_item *item = r->items.items[i];
         const struct restore_item *table = restore_table_of(r, item);
-        if (table != NULL && table->has_overdue_rows && !item->is_left_out) {
+        int64_t frozen = item->frozen;
+        if (table != NULL && !item->is_left_out && restore_freeze(r, item) &&
+            (table->has_overdue_rows || item->frozen > frozen)) {
             uint64_t present = item->counts.present;
             item->counts.differing = 0;
-            (void)(restore_freeze(r, item) && restore_buckets(&r->source, item, item->old));
+            (void)restore_buckets(&r->source, item, item->old);
             item->counts.present = present;
         }
     }
