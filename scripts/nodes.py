@@ -130,7 +130,10 @@ class Cluster:
     def automatic_transfers(self) -> list[str]:
         """The log lines of leaders that have given up the leadership because they were slow."""
         return [line for i in range(self.count) if self.count > 1 and os.path.exists(self.log(i))
-                for line in self.log_lines(i, 0, "leader-(hands-over|steps-down)")]
+                for line in self.handovers(i)]
+
+    def handovers(self, i: int, since: int = 0) -> list[str]:
+        return list(self.log_lines(i, since, "leader-(hands-over|steps-down)"))
 
     def command(self, *arguments):
         endpoints = ",".join(self.clients)

@@ -24,7 +24,7 @@ class ClockCluster(SqlCluster):
         self.archive = f"{self.folder}/archive"
         self.flags.append(f"--archive-dir={self.archive}")
         self.set_clocks("+0")
-        for i in range(count):
+        for i in range(self.count):
             self.variables[i] = {
                 "LD_PRELOAD": libraries[0], "FAKETIME_TIMESTAMP_FILE": f"{self.folder}/clock{i}",
                 "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",

@@ -154,7 +154,7 @@ def lanes():
                  Transient("d", export_and_import, ["DROP DATABASE IF EXISTS {0} CASCADE"]))],
         [Feature("slots", 5, consume_changes),
          Feature("tiering", 30, move_parts),
-         Feature("deletion of objects", 10, Deletions())],
+         Feature("deletion of objects", 10, Deletions(), at_second_site=False)],
         [Feature("vacuum", 30, vacuum),
          Feature("backup, archive, pruning", 30, back_up),
          Feature("equal hashes", 30, compare_hashes)],

@@ -104,9 +104,10 @@ class History:
     def drop_and_restore(self, client):
         """The soak drops so many tables that the leader takes no checkpoint for each of them."""
         days = self.days()
+        node = client.cluster.site[0]  # which is never killed
         client.sql("CHECKPOINT")
-        client.insist(0, lambda c: c.sql(f"DROP TABLE IF EXISTS {self.table}"))
-        client.insist(0, lambda c: c.sql(f"RESTORE TABLE {self.table}"))
+        client.insist(node, lambda c: c.sql(f"DROP TABLE IF EXISTS {self.table}"))
+        client.insist(node, lambda c: c.sql(f"RESTORE TABLE {self.table}"))
         self.check(client, days)
 
 

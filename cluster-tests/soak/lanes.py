@@ -6,7 +6,7 @@ A feature is a function that takes a Client. It ends in one of four ways:
     it returns                       it ran
     it raises NoEffect               nothing was due, such as no row that is old enough to expire
     a kill or a timeout ends it      it was interrupted
-    any other exception              the soak fails
+    any other exception              the soak stops and fails
 """
 
 import collections
@@ -147,6 +147,7 @@ class Feature:
     run: Callable[[Client], float | None]
     at_end: Callable[[Client], None] | None = None  # must run on every node after the load
     is_timed: bool = False  # 'run' returns a duration, which must stay level
+    at_second_site: bool = True
     durations: list = dataclasses.field(default_factory=list)  # with their seconds in the soak
     ran: list = dataclasses.field(default_factory=lambda: [0, 0])  # in each half of the soak
     interruptions: list = dataclasses.field(default_factory=list)  # their messages
@@ -177,7 +178,7 @@ class Lane(threading.Thread):
             self.client.choose_node(self.client.cluster.serving)
         try:
             duration = feature.run(self.client)
-            if feature.is_timed:
+            if feature.is_timed and self.client.cluster.sick is None:
                 feature.durations.append((self.clock.now(), duration))
             self.ran_by_node[self.client.node] += 1
             feature.ran[self.clock.now() > self.clock.seconds / 2] += 1
@@ -191,6 +192,7 @@ class Lane(threading.Thread):
                 print(f"{self.clock.now():.0f} s: {feature.name} failed on n{self.client.node + 1}"
                       f" ({getattr(error, 'sqlstate', None)})\n{traceback.format_exc(-4)}")
             feature.fault_count += 1
+            self.clock.stopped.set()  # while the nodes still have the evidence
 
 
 class Clock:

@@ -90,9 +90,9 @@ def lanes():
     otlp = Ledger("by_otlp", send_otlp, read=read_remotely)
     records = Ledger("by_json", send_json, read=read_influxql)
     return [[Feature("remote write", 1, remote.write),
-             Feature("PromQL", 3, remote.check),
+             Feature("PromQL", 3, remote.check, at_end=remote.check),
              Feature("OTLP", 2, otlp.write),
-             Feature("remote read", 5, otlp.check),
+             Feature("remote read", 5, otlp.check, at_end=otlp.check),
              Feature("dropping metadata", 60, drop_metadata),
              Feature("JSON", 1, records.write),
-             Feature("InfluxQL", 3, records.check)]]
+             Feature("InfluxQL", 3, records.check, at_end=records.check)]]

@@ -1,13 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The three nodes of the soak: their clocks, their kills and their measurements.
+"""The nodes of the soak: their clocks, their kills and their measurements.
 
-A restart would hide a leak, so the nodes have different fates:
-
-    n1  is never killed, and leads in the second half
-    n2  is killed only in the first quarter, and follows in the second half
-    n3  is killed until the end, and sometimes loses its data directory
-
-Before the second half, every other kill hits the leader.
+n1 to n3 are the voters. n4 is a read replica from the start, and n5 and n6 join it at the end.
 """
 
 import contextlib
@@ -15,33 +9,37 @@ import itertools
 import os
 import shutil
 import signal
-import subprocess
 import threading
 import time
 
-from harness import web
+from harness import WAIT_SECONDS, web
 from harness.clock_cluster import ClockCluster
-from testbed.slow_links import DistantCluster
+from testbed.sick_nodes import SickCluster
 
+FIRST_SITE, SECOND_SITE = (0, 1, 2), (3, 4, 5)
+REPLICA = SECOND_SITE[0]
 ROUND_TRIP_MS = 5
 DAYS_MAX = 3600  # the certificates last no longer
 DOWN_SECONDS = 3
 START_SECONDS = 300
-KILL_PERIOD_SECONDS = 90
-KILLS_MIN = 8  # a short soak has a shorter period
+POLL_SECONDS = 0.5
+LEADS = 'tidemark_role{role="leader"}'
 # Kept checkpoints hold several hundred young files, whose number swings by more than a leak adds.
 COUNTED_AGE_SECONDS = 180
 
 
-class Servers(DistantCluster, ClockCluster):
+class Servers(SickCluster, ClockCluster):
     def __init__(self, programs, store, receiver):
-        super().__init__(programs, tls=True, password="password of the soak", flags=[
+        flags = [
             "--wal-segment-size=4MiB", "--metrics-without-login", f"--object-store={store}",
             "--object-cache-size=8MiB", "--memory=1GiB", f"--webhook=soak={receiver.url}",
             # By the test clock, a failover is a long outage, after which alerts wait two minutes.
             "--test-alert-speed=10",
             # An object is deleted after a day of claims, which the test clock does not advance.
-            "--test-claim-seconds=3"])
+            "--test-claim-seconds=3"]
+        self.site = FIRST_SITE  # which has the voters
+        super().__init__(programs, len(FIRST_SITE), has_links=True, replicas=len(SECOND_SITE),
+                         tls=True, password="password of the soak", flags=flags)
         self.links.shape(ROUND_TRIP_MS)
         for variables in self.variables.values():
             del variables["FAKETIME_NO_CACHE"]  # it would read a file for each look at the clock
@@ -51,10 +49,54 @@ class Servers(DistantCluster, ClockCluster):
         self.receiver = receiver
         self.backup = os.path.join(self.folder, "backup")
         os.makedirs(self.archive)
-        self.serving = {0, 1, 2}  # replaced, never changed: the lanes read it
+        self.serving = set(FIRST_SITE)  # replaced, never changed: the lanes read it
         self.pause = threading.Lock()  # while it is held, no lane starts an operation
         self.kills = {"leader": 0, "follower": 0}
         self.wipes = 0
+        self.transfers = 0
+        self.sick = None  # the node that has a fault now
+        self.sick_handovers = set()  # the log lines of leaders that had one
+
+    def launcher(self, i):
+        return super().launcher(i) if i in FIRST_SITE else []
+
+    def peer_flags(self, i):
+        addresses = self.links.addresses
+        return [f"--peers={','.join(addresses[node] for node in sorted({*FIRST_SITE, i}))}",
+                f"--advertise-peer={addresses[i]}"]
+
+    def command(self, *arguments):
+        command = super().command(*arguments)
+        command[command.index("--endpoints") + 1] = ",".join(self.clients[i] for i in self.site)
+        return command
+
+    def start_all(self):
+        for node in FIRST_SITE:
+            self.start(node)
+        self.await_health()
+        self.add_replica(REPLICA)
+
+    def add_replica(self, node):
+        self.start(node)
+        self.mark_replica(f"n{node + 1}")
+
+    def poll(self, what, condition, seconds=WAIT_SECONDS):
+        """As wait(), but too rarely to add to the load."""
+        return self.wait(what, lambda: condition() or time.sleep(POLL_SECONDS), seconds)
+
+    def await_health(self):
+        def is_healthy():
+            status = self.status()
+            voters = [node["name"] for node in status.get("nodes", []) if node["kind"] == "voter"]
+            return sorted(voters) == [f"n{i + 1}" for i in self.site] and status["healthy"]
+
+        self.poll("three healthy voters", is_healthy, START_SECONDS)
+
+    def automatic_transfers(self):
+        """Only those of leaders without a fault."""
+        lines = [(i, line) for i in range(self.count) if os.path.exists(self.log(i))
+                 for line in self.handovers(i)]
+        return [line for i, line in lines if i != self.sick and line not in self.sick_handovers]
 
     def create_certificates(self):
         super().create_certificates(f"--days={DAYS_MAX + 1}")
@@ -80,19 +122,24 @@ class Servers(DistantCluster, ClockCluster):
                 **measure_folders(self.data(node), age_seconds=COUNTED_AGE_SECONDS),
                 "cold parts": metrics["tidemark_tier_cold_parts"],
                 "cold MiB": metrics["tidemark_tier_cold_bytes"],
-                "leads": metrics['tidemark_role{role="leader"}']}
+                "leads": metrics[LEADS]}
 
     def ended(self):
         """The nodes that have ended by themselves."""
         processes = list(self.processes)
         return [i for i, process in enumerate(processes)
-                if process is not None and process.poll() is not None and i in self.serving]
+                if process is not None and process.poll() is not None
+                and i in self.serving | {REPLICA}]
+
+    def leads(self, node):
+        return self.metrics(node)[LEADS]
 
     def make_leader(self, node):
-        """A failure is left to the checks of who was killed and who has led."""
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            if self.leader() != node:
-                self.run("node", "transfer", f"n{node + 1}", check=False)
+        self.await_health()
+        if not self.leads(node):
+            self.run("--timeout=40s", "node", "transfer", f"n{node + 1}")
+            self.poll(f"n{node + 1} to lead after a transfer", lambda: self.leads(node))
+            self.transfers += 1
 
     def kill(self, node, clock, wipes):
         role = "leader" if self.leader() == node else "follower"
@@ -106,23 +153,8 @@ class Servers(DistantCluster, ClockCluster):
             self.wipes += 1
         clock.stopped.wait(DOWN_SECONDS)
         self.start(node)
-        self.wait(f"n{node + 1} to rejoin", lambda: clock.stopped.wait(1) or self.healthy(),
-                  START_SECONDS)
+        self.await_health()
         self.serving = self.serving | {node}
-
-    def run_kills(self, clock):
-        period = min(KILL_PERIOD_SECONDS, clock.seconds / KILLS_MIN)
-        for turn in itertools.count():
-            if not clock.wait_until(clock.now() + period):
-                return
-            share = clock.now() / clock.seconds
-            victim = 1 if share < 0.25 and turn % 4 < 2 else 2
-            self.make_leader(victim if share < 0.4 and turn % 2 == 0 else 0)
-            # A wipe removes the kept checkpoints, so none falls where growth.py compares disks.
-            may_wipe = victim == 2 and (not self.wipes or share < 0.4 or 0.67 < share < 0.78)
-            self.kill(victim, clock, wipes=may_wipe and turn % 3 == 2)
-            if share >= 0.3:
-                self.make_leader(0)
 
 
 def measure_folders(*folders, age_seconds=0):

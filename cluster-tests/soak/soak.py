@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Runs most features on three nodes with kills, while a test clock passes through years. Fails if
-a resource or the time of a query grows, if a result is wrong, or if a feature has not run."""
+"""Runs most features on three voters that fall sick and are killed, while a test clock passes
+through years, and then recovers at a second site. Fails if a resource or the time of a query grows,
+if a result is wrong, or if a feature has not run."""
 
 import argparse
 import collections
@@ -14,20 +15,23 @@ import random
 import shutil
 import signal
 import sys
+import traceback
 
 import psycopg
 
 import admin_load
 import alert_load
+import faults
 import fleet_load
 import metrics_load
 from harness import Failure, s3_server, tail
 from harness.receiver import Receiver
+import second_site
 import series_load
 import sql_load
 from growth import LIMITS, MIB, judge, judge_durations
 from lanes import TIMEOUT_SECONDS, Client, Clock, Feature, Interrupted, Lane, NoEffect, Wrong
-from servers import DAYS_MAX, Servers, measure_folders
+from servers import DAYS_MAX, REPLICA, Servers, measure_folders
 
 LOADS = (admin_load, alert_load, fleet_load, metrics_load, series_load, sql_load)
 DAY_SECONDS = 3
@@ -35,6 +39,8 @@ DAYS_MIN = 40
 SAMPLE_SECONDS = 3
 PROGRESS_SECONDS = 60
 LEADING_SHARE_MIN = 0.25  # of the second half, for n1
+SECOND_SITE_DAYS = 21  # at least, so that all rows of the first site expire
+SECOND_SITE_SECONDS_MAX = 300
 COPIES = "backup and archive"
 
 
@@ -52,7 +58,8 @@ def parse_arguments():
     parser.add_argument("--seed", type=int, default=random.randrange(10**9),
                         help="repeats the random choices, but not the timing")
     parser.add_argument("--keep", metavar="DIR", type=pathlib.Path,
-                        help="save the logs, the interruptions and the samples here each minute")
+                        help="save the logs, the interruptions and the samples here each minute, "
+                             "and the data after a failure")
     options = parser.parse_args()
     options.days = options.days or min(max(int(options.seconds / DAY_SECONDS), DAYS_MIN), DAYS_MAX)
     if not DAYS_MIN <= options.days <= DAYS_MAX:
@@ -61,31 +68,34 @@ def parse_arguments():
 
 
 def start_store(stack):
-    """Returns its URL. The environment then names this store and no other."""
+    """The environment then names this store and no other."""
     server = stack.enter_context(s3_server.S3Server(clock_skew_seconds=(DAYS_MAX + 1) * 86400))
     s3_server.clear_environment(server.folder)
     os.environ.update(server.variables())
     server.start()
     server.request("PUT", "/soak")
-    return "s3://soak/cold"
+    return server
 
 
 def create_schema(cluster):
     with Client(cluster, 0).connect() as connection:
-        for load in LOADS:
+        for load in (*LOADS, faults):
             for statement in load.SCHEMA:
                 connection.execute(statement)
 
 
-def calendar_lane(cluster, clock, options):
+def calendar_lane(cluster, clock, days, seed):
     """The cluster holds each leap of its clocks until an admin accepts it."""
+    first = cluster.days
+
     def advance(client):
-        cluster.set_day(int(options.days * min(clock.now() / clock.seconds, 1)))
+        if not clock.stopped.is_set():
+            cluster.set_day(min(first + int(days * min(clock.now() / clock.seconds, 1)), DAYS_MAX))
         if client.value("SELECT accept_clock()").timestamp() * 1000 < client.ms_ago(0.5):
             raise NoEffect
 
     feature = Feature("the test clock", 1, advance, at_end=advance)
-    return Lane(Client(cluster, options.seed), [feature], clock, speed=1)
+    return Lane(Client(cluster, seed), [feature], clock, speed=1)
 
 
 def measure_copies(cluster, node):
@@ -102,7 +112,7 @@ def watch(cluster, clock, lanes, samples, folder):
         for node in cluster.ended():
             raise Failure(f"n{node + 1} ended by itself; it said last:\n{tail(cluster.log(node))}")
         measured = {}
-        for node in sorted(cluster.serving):
+        for node in sorted(cluster.serving | {REPLICA}):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 measured[f"n{node + 1}"] = cluster.measure(node)
         if "n1" in measured:
@@ -113,6 +123,8 @@ def watch(cluster, clock, lanes, samples, folder):
         if clock.now() >= progress:
             progress += PROGRESS_SECONDS
             print_progress(cluster, clock, lanes, measured)
+            for problem in report_handovers(cluster):
+                print(f"FAILED: {problem}")
             if folder:
                 save(cluster, lanes, samples, folder)
 
@@ -130,15 +142,11 @@ def report_features(lanes):
     """Prints a table and yields the problems, as report_growth() does."""
     print(f"\n{'feature':28}{'first half':>12}{'second half':>12}{'interrupted':>12}{'failed':>8}")
     for lane in lanes:
-        if lane.is_alive():
-            yield f"one of these hangs: {', '.join(feature.name for feature in lane.features)}"
         for f in lane.features:
             interrupted = len(f.interruptions)
             print(f"{f.name:28}{f.ran[0]:12}{f.ran[1]:12}{interrupted:12}{f.fault_count:8}")
             last = f"; the last interruption was {f.interruptions[-1]}" if interrupted else ""
-            if f.fault_count:
-                yield f"{f.name}: failed {f.fault_count} times; the first is printed above"
-            elif not f.ran[1]:
+            if not f.ran[1]:
                 yield f"{f.name}: did not run in the second half{last}"
             elif interrupted > sum(f.ran):
                 yield f"{f.name}: was interrupted more often than not{last}"
@@ -155,7 +163,8 @@ def report_growth(samples, seconds):
     print(f"\n{'floors in the second half':34}{'first':>9}{'last':>9}{'a minute':>10}"
           f"{'allowed rise':>14}{'peak':>9}")
     on_disk = ("files", "disk MiB")
-    for subject, names in (("n1", LIMITS), ("n2", LIMITS), ("n3", on_disk), (COPIES, on_disk)):
+    for subject, names in (("n1", LIMITS), ("n2", LIMITS), ("n3", on_disk), ("n4", LIMITS),
+                           (COPIES, on_disk)):
         for name in names:
             title = f"{subject}: {name}"
             try:
@@ -184,8 +193,9 @@ def report_durations(lanes, seconds):
 
 
 def report_nodes(cluster, lanes):
-    counts = [sum(lane.ran_by_node[node] for lane in lanes) for node in range(cluster.count)]
-    print(f"{sum(counts)} operations in {cluster.days} days; by node:", *counts)
+    counts = [sum(lane.ran_by_node[node] for lane in lanes) for node in cluster.site]
+    total = sum(lane.ran_by_node.total() for lane in lanes)
+    print(f"{total} operations in {cluster.days} days; by voter:", *counts)
     if not all(counts):
         yield "the clients have not used every node"
 
@@ -195,6 +205,9 @@ def report_roles(cluster, samples, seconds):
     share = sum(leads) / max(len(leads), 1)
     print(f"\nkills: {cluster.kills['leader']} of a leader, {cluster.kills['follower']} of a "
           f"follower, {cluster.wipes} with a wipe; n1 has led for {share:.0%} of the second half")
+    print(f"planned transfers: {cluster.transfers}")
+    if not cluster.transfers:
+        yield "the leadership was never transferred"
     if not cluster.wipes:
         yield "no node was wiped"
     if share < LEADING_SHARE_MIN:
@@ -202,18 +215,25 @@ def report_roles(cluster, samples, seconds):
     for role, count in cluster.kills.items():
         if not count:
             yield f"no {role} was killed"
+
+
+def report_handovers(cluster):
     for line in cluster.automatic_transfers():
-        yield f"a leader found itself slow: {line}"
+        yield f"a healthy leader found itself slow: {line}"
 
 
-def finish_features(cluster, lanes):
+def finish_features(cluster, lanes, schedule):
+    """Compares every voter with the soak's records."""
     client = Client(cluster, 0)
-    for feature in (f for lane in lanes for f in lane.features if f.at_end):
+    checks = [(f.name, f.at_end) for lane in lanes for f in lane.features if f.at_end]
+    for name, check in [*checks, ("probes", schedule.check_probes)]:
         try:
-            for node in range(cluster.count):
-                client.insist(node, feature.at_end)
+            for node in cluster.site:
+                client.insist(node, check)
         except (Wrong, psycopg.Error) as error:
-            yield f"{feature.name}, at the end on n{client.node + 1}: {error}"
+            yield f"{name}, at the end on n{client.node + 1}: {error}"
+    yield from check_end(cluster)
+    print("compared with the records:", *(f"n{node + 1}" for node in cluster.site))
 
 
 def check_end(cluster):
@@ -232,8 +252,8 @@ def check_end(cluster):
 
 def save(cluster, lanes, samples, folder):
     folder.mkdir(parents=True, exist_ok=True)
-    for node in range(cluster.count):
-        shutil.copy(cluster.log(node), folder)
+    for log in pathlib.Path(cluster.folder).glob("n*.log"):
+        shutil.copy(log, folder)
     (folder / "interruptions.txt").write_text("".join(
         f"{feature.name} {message}\n"
         for lane in lanes for feature in lane.features for message in feature.interruptions))
@@ -244,33 +264,80 @@ def save(cluster, lanes, samples, folder):
         for (subject, name), pairs in (samples | durations).items() for second, value in pairs))
 
 
+def save_data(cluster, store, folder):
+    cluster.end()
+    store.stop()
+    shutil.copytree(cluster.folder, folder / "nodes")
+    shutil.copytree(store.folder, folder / "store")
+    print(f"the data of the nodes and of the object store is in {folder}")
+
+
+@contextlib.contextmanager
+def running(lanes, clock):
+    for lane in lanes:
+        lane.start()
+    try:
+        yield
+    finally:
+        clock.stopped.set()
+    for lane in lanes:
+        lane.join(3 * TIMEOUT_SECONDS)
+        if lane.is_alive():
+            raise Failure(f"one of these hangs: {', '.join(f.name for f in lane.features)}")
+    if failed := [f.name for lane in lanes for f in lane.features if f.fault_count]:
+        raise Failure(f"{'; '.join(failed)}: the error is printed above")
+
+
+def load_second_site(cluster, old_lanes, options, stack):
+    """Continues the load, with its records, until every feature has run. Returns the lanes."""
+    clock = Clock(SECOND_SITE_SECONDS_MAX)
+    lanes = [calendar_lane(cluster, clock, clock.seconds / DAY_SECONDS, options.seed)]
+    lanes += [Lane(lane.client, [Feature(f.name, f.period_seconds, f.run, f.at_end)
+                                 for f in lane.features if f.at_second_site], clock, lane.speed)
+              for lane in old_lanes]
+    if options.keep:
+        stack.callback(save, cluster, lanes, {}, options.keep / "second-site")
+
+    def missing():
+        return [f.name for lane in lanes for f in lane.features if not any(f.ran)]
+
+    with running(lanes, clock):
+        cluster.poll("the load at the second site", lambda: not clock.wait_until(0) or (
+            clock.now() > SECOND_SITE_DAYS * DAY_SECONDS and not missing()), 2 * clock.seconds)
+    if missing():
+        raise Failure(f"did not run at the second site: {'; '.join(missing())}")
+    return lanes
+
+
 def soak(cluster, options, stack):
-    """Returns the problems."""
+    """Yields the problems after which it can go on, and raises the others."""
     create_schema(cluster)
     clock = Clock(options.seconds)
-    lanes = [calendar_lane(cluster, clock, options)]
-    lanes += [Lane(Client(cluster, f"{options.seed} {features[0].name}"), features, clock,
-                   options.speed) for load in LOADS for features in load.lanes()]
+    loads = [Lane(Client(cluster, f"{options.seed} {features[0].name}"), features, clock,
+                  options.speed) for load in LOADS for features in load.lanes()]
+    lanes = [calendar_lane(cluster, clock, options.days, options.seed), *loads]
+    schedule = faults.Faults(cluster, clock)
     samples = collections.defaultdict(list)
     if options.keep:
         stack.callback(save, cluster, lanes, samples, options.keep)
-    for lane in lanes:
-        lane.start()
-    with concurrent.futures.ThreadPoolExecutor(1) as pool:
-        kills = pool.submit(cluster.run_kills, clock)
-        kills.add_done_callback(lambda _: clock.stopped.set())
-        try:
-            watch(cluster, clock, lanes, samples, options.keep)
-        finally:
-            clock.stopped.set()
-    kills.result()
-    for lane in lanes:
-        lane.join(3 * TIMEOUT_SECONDS)
-    problems = [*report_features(lanes), *report_growth(samples, options.seconds),
+    with concurrent.futures.ThreadPoolExecutor(1) as pool, running(lanes, clock):
+        injected = pool.submit(schedule.run)
+        injected.add_done_callback(lambda _: clock.stopped.set())
+        watch(cluster, clock, lanes, samples, options.keep)
+        injected.result()
+    yield from [*report_features(lanes), *report_growth(samples, options.seconds),
                 *report_durations(lanes, options.seconds),
-                *report_roles(cluster, samples, options.seconds), *report_nodes(cluster, lanes)]
+                *report_roles(cluster, samples, options.seconds), *schedule.report()]
     print_rate(lanes, options)
-    return [*problems, *finish_features(cluster, lanes), *check_end(cluster)]
+    yield from report_nodes(cluster, lanes)
+    yield from finish_features(cluster, lanes, schedule)
+
+    second_site.recover(cluster)
+    yield from finish_features(cluster, lanes, schedule)
+    later_lanes = load_second_site(cluster, loads, options, stack)
+    yield from finish_features(cluster, later_lanes, schedule)
+    yield from report_nodes(cluster, lanes + later_lanes)
+    yield from report_handovers(cluster)
 
 
 def main():
@@ -281,14 +348,22 @@ def main():
     logging.getLogger("psycopg").setLevel(logging.ERROR)  # it warns of each lost connection
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     print(f"soak: {options.seconds:.0f} s with --seed {options.seed}; * marks the leader")
+    if options.keep:
+        shutil.rmtree(options.keep / "failure", ignore_errors=True)
+    problems = []
     with contextlib.ExitStack() as stack:
-        cluster = Servers(os.path.abspath(options.programs), start_store(stack),
+        store = start_store(stack)
+        cluster = Servers(os.path.abspath(options.programs), "s3://soak/cold",
                           stack.enter_context(Receiver()))
         stack.enter_context(cluster)
         try:
-            problems = soak(cluster, options, stack)
-        except Failure as failure:
-            problems = [str(failure)]
+            for problem in soak(cluster, options, stack):
+                problems.append(problem)
+        except Exception as error:
+            traceback.print_exc()
+            problems.append(str(error))
+        if problems and options.keep:
+            save_data(cluster, store, options.keep / "failure")
     for problem in problems:
         print(f"FAILED: {problem}")
     print("soak failed" if problems else "soak passed")

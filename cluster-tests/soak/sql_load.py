@@ -144,5 +144,5 @@ def lanes():
          Feature("last rows", 2, read_last_rows),
          Feature("catalog and statistics", 5, read_catalog),
          Feature("spilling", 10, spill),
-         Feature("parallel queries", 5, query_in_parallel)],
+         Feature("parallel queries", 5, query_in_parallel, at_end=query_in_parallel)],
     ]

@@ -164,7 +164,7 @@ PARTS = [
          [*build("dev", PROGRAMS), f"scripts/build-commit {RELEASES[-1]}", "sync"], [
              features(10, 500, "--seeds 600 --all-pairs"),
              features(1, 6, "--seeds 100 --paired"), features(1, 12, "--seeds 200 --mixed")]),
-    Part("soak", "three years of most features, with kills; no resource may grow",
+    Part("soak", "three years with kills, sick nodes and a recovery; no resource may grow",
          build("dev", PROGRAMS), [
              Command(SOAK_SECONDS / 60 + 3, int(5 * SOAK_SECONDS), "operations",
                      f"{RUN} cluster-tests/soak/soak.py build/dev/bin --seconds {SOAK_SECONDS} "

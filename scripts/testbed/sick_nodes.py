@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Makes nodes sick: slow or stalled disks, little CPU time, and cut links.
+"""Makes nodes sick: slow or stalled disks, little CPU time, and cut or delayed links.
 
     with SickCluster(programs, 3, has_links=True) as cluster:
         with slow_syncs(cluster, [0], 1.5): ...    # or slow_disk.HANG
@@ -70,6 +70,19 @@ def cut_link(nodes: Nodes, a: int, b: int) -> Iterator[None]:
         yield
     finally:
         nodes.links.cut([])
+
+
+@contextlib.contextmanager
+def delayed_links(nodes: Nodes, i: int, round_trip_ms: float) -> Iterator[None]:
+    """Delays the links between one node and all others that run."""
+    assert nodes.links is not None, "the nodes need has_links"
+    nodes.links.delay([(process.pid, peer) for a, process in enumerate(nodes.processes)
+                       for b, peer in enumerate(nodes.peers) if process and i in (a, b)],
+                      round_trip_ms)
+    try:
+        yield
+    finally:
+        nodes.links.delay([], 0)
 
 
 class SickCluster(SqlCluster):

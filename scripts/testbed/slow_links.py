@@ -40,6 +40,7 @@ class Direction:
         self.busy_until = 0.0
         self.has_ended = False
         self.is_cut = False  # nothing is read, so the sender notices only silence
+        self.extra_delay = 0.0
 
     def receive(self, delay: float, rate: float) -> None:
         try:
@@ -47,7 +48,7 @@ class Direction:
         except ConnectionError:
             data = b""
         self.busy_until = max(self.busy_until, time.monotonic()) + (len(data) / rate if rate else 0)
-        self.packets.append((self.busy_until + delay, data))
+        self.packets.append((self.busy_until + delay + self.extra_delay, data))
         self.size += len(data)
         self.has_ended = not data
 
@@ -95,15 +96,22 @@ def has_dialed(pid: int, near: socket.socket) -> bool:
     return False
 
 
-def apply_cuts(ways: dict[socket.socket, Direction], targets: dict[int, int],
-               cuts: list[list[int]]) -> None:
-    """'targets' maps the proxy's ports to theirs. A cut is a process id and a target's port."""
+def is_among(near: socket.socket, target: int, links: list[list[int]]) -> bool:
+    """A link is a process id and a target's port."""
+    with contextlib.suppress(OSError):  # the connection or the process has ended
+        return any(port == target and has_dialed(pid, near) for pid, port in links)
+    return False
+
+
+def apply_faults(ways: dict[socket.socket, Direction], targets: dict[int, int],
+                 settings: dict[str, Any]) -> None:
+    """'targets' maps the proxy's ports to theirs."""
     for near, way in ways.items():
         if (target := targets.get(near.getsockname()[1])) is not None:
-            is_cut = False
-            with contextlib.suppress(OSError):  # the connection or the process has ended
-                is_cut = any(port == target and has_dialed(pid, near) for pid, port in cuts)
-            way.is_cut = ways[way.target].is_cut = is_cut
+            back = ways[way.target]
+            way.is_cut = back.is_cut = is_among(near, target, settings["cuts"])
+            is_delayed = is_among(near, target, settings["delayed"])
+            way.extra_delay = back.extra_delay = settings["extra_delay"] if is_delayed else 0.0
 
 
 def serve(ports: list[int]) -> None:
@@ -112,7 +120,7 @@ def serve(ports: list[int]) -> None:
     targets = {listener.getsockname()[1]: port for listener, port in listeners.items()}
     print(*targets, flush=True)
     ways: dict[socket.socket, Direction] = {}
-    settings: dict[str, Any] = {"delay": 0.0, "rate": 0.0, "cuts": []}
+    settings: dict[str, Any] = {"delay": 0.0, "rate": 0.0, "cuts": [], "delayed": []}
     while True:
         now = time.monotonic()
         waits = {way.target: way.packets[0][0] - now for way in ways.values() if way.packets}
@@ -126,11 +134,11 @@ def serve(ports: list[int]) -> None:
                 ways[source].receive(settings["delay"], settings["rate"])
             elif source in listeners:
                 accepted = accept(source, listeners[source])
-                apply_cuts(accepted, targets, settings["cuts"])
+                apply_faults(accepted, targets, settings)
                 ways |= accepted
             elif line := sys.stdin.readline():
                 settings |= json.loads(line)
-                apply_cuts(ways, targets, settings["cuts"])
+                apply_faults(ways, targets, settings)
                 print(flush=True)
             else:
                 return
@@ -166,6 +174,11 @@ class SlowLinks(contextlib.AbstractContextManager["SlowLinks"]):
     def cut(self, links: Sequence[tuple[int, str]]) -> None:
         """Silences the connections that each process id dials to its target, and no others."""
         self.configure(cuts=[(pid, int(target.rpartition(":")[2])) for pid, target in links])
+
+    def delay(self, links: Sequence[tuple[int, str]], round_trip_ms: float) -> None:
+        """Adds to the round trip of these links, which are given as for cut()."""
+        self.configure(delayed=[(pid, int(target.rpartition(":")[2])) for pid, target in links],
+                       extra_delay=round_trip_ms / 2000)
 
     def break_connections(self) -> None:
         self.configure(breaks=True)
