@@ -175,7 +175,7 @@ PARTS = [
                     f"{FULL} TIDEMARK_SEED={{seed}}")]),
     Part("senders", "Prometheus 3 and OpenTelemetry's exporters write their metrics",
          build_with_peers("prometheus otel-sender"), [
-             script(5, 4, "cluster-tests/metrics/test_senders.py build/dev/bin")]),
+             script(4, 4, "cluster-tests/metrics/test_senders.py build/dev/bin")]),
     Part("alerts", "200 scripts of rules and faults, compared with Prometheus and Alertmanager",
          build("dev", PROGRAMS), [
              Command(10, 190, "scripts", f"{RUN} cluster-tests/alerts/judge.py build/dev/bin "
@@ -185,7 +185,7 @@ PARTS = [
              script(2, 4, "cluster-tests/metrics/test_shards.py build/dev/bin", ""),
              script(4, 1, "docker/test/test_shard_containers.py build/dev/bin", "")]),
     Part("tls", "the failover tests with TLS", build("dev"), [
-        tests(4, 6, ctest("dev", "-R '^cluster.(life|cluster-tests.(failover|kill|pause|restart"
+        tests(3, 6, ctest("dev", "-R '^cluster.(life|cluster-tests.(failover|kill|pause|restart"
                                  "|disk))$'", "TIDEMARK_WITH_TLS=1"))]),
     Part("asan", "the address and undefined-behaviour sanitizers", build_with_releases("asan"), [
         quick_tier(16, "asan"), other_tests(4, 4, "asan"), simulate(1, 5, {"": 600}, "asan")]),
@@ -205,11 +205,11 @@ PARTS = [
         Command(1, 3, "installations", "docker/test/test_release.py", "the scan returns all",
                 built="two runs give")]),
     Part("compose", "the image, built from source, with Docker Compose", build("dev", PROGRAMS), [
-        Command(8, 3, "scenes", "docker/test/test_compose.py --full --programs build/dev/bin",
+        Command(5, 3, "scenes", "docker/test/test_compose.py --full --programs build/dev/bin",
                 "none lost|Prometheus has written|the secure cluster", built="up and healthy")]),
     Part("coverage", "which lines the quick tier does not run; see the log", build("coverage"), [
-        quick_tier(10, "coverage"),
-        Command(2, 500, "files", "scripts/coverage --files", r"\.c\b")]),
+        quick_tier(7, "coverage"),
+        Command(1, 500, "files", "scripts/coverage --files", r"\.c\b")]),
     Part("fuzz", "libFuzzer on each target", build("fuzz", "fuzz_targets"), [
         Command(FUZZ_TARGETS_MAX * (FUZZ_SECONDS + 2) / 2 / 60, 100, "targets",
                 "ctest --preset fuzz", CTEST_PASSED)]),
