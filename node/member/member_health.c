@@ -168,16 +168,17 @@ static unsigned count_on(unsigned count, bool goes_on)
 }
 
 /* If all disks are slow, one burst of syncs makes one wait that spans several intervals. So a delay
- * that a burst could explain must persist for twice its length. */
+ * that a burst could explain must persist for twice its length. A peer's slow disk still shows in
+ * the second half of our wait, while its one delay at the start explains nothing. */
 static uint64_t intervals_needed(const struct member *m, enum slow_cause cause)
 {
     if (member_health_is_weakened(m, HEALTH_WEAKEN_PATIENCE)) {
         return 1;
     }
     uint64_t ms = delay_of(m, cause);
-    bool may_be_burst =
-        cause == SLOW_DISK &&
-        !member_health_majority_is_within(m, ms / BURST_SYNCS_MAX, ms + MEMBER_PROGRESS_MS, false);
+    uint64_t span_ms = (ms / 2) + MEMBER_PROGRESS_MS;
+    bool may_be_burst = cause == SLOW_DISK &&
+                        !member_health_majority_is_within(m, ms / BURST_SYNCS_MAX, span_ms, false);
     return may_be_burst ? larger(2 * ms / MEMBER_PROGRESS_MS, SLOW_INTERVALS) : SLOW_INTERVALS;
 }
 

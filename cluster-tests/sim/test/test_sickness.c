@@ -154,6 +154,26 @@ TEST(sickness, h3_one_long_wait_among_equally_slow_disks_keeps_the_leader)
     world_destroy(w);
 }
 
+TEST(sickness, h3_a_short_delay_of_a_peer_does_not_excuse_a_long_wait)
+{
+    struct world *w = open_scene(&(struct world_options){.seed = 1});
+    struct node *others[2];
+    struct node *first = wait_for_leader(w, others);
+    stop_clients(w);
+    stop_checkpoints(first);
+    others[0]->lane_free_us[LANE_LOG] = w->now_us + WORLD_SECOND;
+    others[1]->lane_free_us[LANE_LOG] = w->now_us + (20 * WORLD_SECOND);
+    struct probe writer = {.node = first, .kind = PROBE_WRITE};
+    for (unsigned ms = 0; ms < 6000; ms++) {
+        (void)probe_run(&writer);
+        world_run_for(w, WORLD_MS);
+    }
+    probe_stop(&writer);
+    EXPECT(member_sickness(others[1]->member).is_slow);
+    EXPECT(!member_sickness(others[0]->member).is_slow);
+    world_destroy(w);
+}
+
 static bool chooses_stalled_successor(unsigned weaken)
 {
     struct world *w = open_scene(&(struct world_options){.seed = 1, .weaken_health = weaken});
