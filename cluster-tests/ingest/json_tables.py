@@ -12,6 +12,7 @@ import pathlib
 import subprocess
 import sys
 import unittest
+import urllib.parse
 
 from harness import SKIPPED, WAIT_SECONDS, SqlCluster, take_programs, web
 
@@ -361,7 +362,57 @@ class Json(unittest.TestCase):
         self.assertEqual(self.rows("SELECT count(d), count(d_tag) FROM t"), [(1, 2)])
         self.assertEqual(self.account(), {"tag_renamed": 2})
 
-    def test_freeing_the_name_of_a_suffixed_tag_or_field_warns(self):
+    def write(self, lines):
+        self.assertEqual(self.send(f"/write?db={self.database}&precision=s", lines), (204, None))
+
+    def influxql(self, query):
+        body = self.send(f"/query?db={self.database}&epoch=s&q={urllib.parse.quote(query)}", "")[1]
+        series, = body["results"][0]["series"]
+        return [dict(zip(series["columns"], row, strict=True)) for row in series["values"]]
+
+    def test_a_suffixed_tag_keeps_its_series_when_its_name_is_freed(self):
+        notices = []
+        self.sql.add_notice_handler(lambda notice: notices.append(notice.message_primary))
+        for i, action in enumerate(("DROP d", "RENAME d TO old", "DROP d, ADD CHECK (v > 0)",
+                                    "DROP d, ALTER v TYPE int USING v::int")):
+            self.write(f"t{i} d=1 0\nt{i},d=a v=1 {DAY}")
+            self.sql.execute(f"ALTER TABLE t{i} {action}")
+            self.write(f"t{i},d=a v=2i {DAY}")
+            self.store([{"ts": DAY, "d": d, "v": 2} for d in "ab"], "time=ts", f"t{i}")
+            self.assertEqual(self.rows(f"SELECT d_tag, v FROM t{i} WHERE v > 0 ORDER BY 1"),
+                             [("a", 2), ("b", 2)])
+            self.assertEqual(self.influxql(f"SELECT d, v FROM t{i} WHERE d = 'a'"),
+                             [{"time": DAY, "d": "a", "v": 2}])
+        self.assertNotIn("now free", "".join(notices))
+
+    def test_a_suffixed_field_keeps_its_column_when_its_name_is_freed(self):
+        self.write("t,s=a v=1 1")
+        for i, action in enumerate(("RENAME s TO k", "ADD CHECK (v > 0)", "ADD w int")):
+            self.write(f"t s={i} {i}")
+            self.sql.execute(f"ALTER TABLE t {action}")
+        self.assertEqual(self.rows("SELECT count(s_field) FROM t"), [(3,)])
+        self.assertEqual(self.influxql("SELECT s FROM t"), [{"time": i, "s": i} for i in range(3)])
+
+    def test_a_key_that_has_become_a_tag_need_not_be_named(self):
+        self.store({"ts": DAY, "d": "a", "v": 0}, "time=ts")
+        self.store({"ts": DAY + 1, "d": "a", "v": 0}, "time=ts&tags=d")
+        for v in 1, 2:
+            self.store([{"ts": DAY + v, "v": v} | more
+                        for more in ({"d": "a"}, {"d": "b"}, {"d": "c", "d_tag": None})], "time=ts")
+            self.assertEqual(self.rows(f"SELECT d, d_tag FROM t WHERE v = {v} ORDER BY d"),
+                             [("a", "a"), ("b", "b"), ("c", None)])
+            self.sql.execute("ALTER TABLE t ADD CHECK (v >= 0)")
+
+    def test_a_tag_that_really_ends_in_the_suffix_keeps_its_name(self):
+        self.write("a,image_tag=k image=1 1\nb,image_tag=k image=1 1\na,image=k image=2 1")
+        self.write("b,image=k image=2 1")
+        for table in "ab":
+            for tag, value in ("image_tag", 1), ("image", 2):
+                self.assertEqual(
+                    self.influxql(f"SELECT image::field FROM {table} WHERE {tag}::tag = 'k'"),
+                    [{"time": 1, "image": value}])
+
+    def test_freeing_a_name_warns_if_the_suffix_is_not_recorded(self):
         notices = []
         self.sql.add_notice_handler(lambda notice: notices.append(notice.message_primary))
         cases = {"DROP d": 'tag "d" as "d_tag"', "RENAME d TO old": 'tag "d" as "d_tag"',
@@ -370,6 +421,8 @@ class Json(unittest.TestCase):
         for i, (action, warning) in enumerate(cases.items()):
             self.send(f"/write?db={self.database}",
                       f"t{i},s=a d=1,s=1,time=1,v=1,v_tag=1\nt{i},d=a v=2")
+            for name in "d_tag", "s_field", "time_field":
+                self.sql.execute(f"COMMENT ON COLUMN t{i}.{name} IS NULL")
             notices.clear()
             self.sql.execute(f"ALTER TABLE t{i} {action}")
             self.assertRegex("".join(notices), warning)

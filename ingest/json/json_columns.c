@@ -7,6 +7,7 @@
 #include "ingest/records/record_parts.h"
 #include "proto/ingest/point_name.h"
 #include "sql/catalog/sql_catalog.h"
+#include "tsdb/catalog/written_name.h"
 
 /* Distinct names per request, including those of null values and rejected records. */
 enum { NAMES_MAX = 8 * LIMIT_COLUMNS_MAX };
@@ -130,6 +131,14 @@ struct json_column *json_columns_find(struct json_columns *c, struct bytes name,
             column->tag_name = i + 1;
         }
     }
+    const char *tag =
+        c->table != NULL && !column->is_tag ? written_name_find(c->table, true, name) : NULL;
+    if (tag != NULL && !column->exists) {
+        column->is_tag = true;
+    } else if (tag != NULL && table_find_field(c->table, bytes_str(tag), &index) &&
+               written_name_of(table_field(c->table, index)).in_json) {
+        column->twin = tag;
+    }
     index_map_put(&c->by_name, hash64(name), column);
     return column;
 }
@@ -234,4 +243,5 @@ void json_columns_start(struct json_columns *c, const struct json_request *reque
     c->time = json_columns_find(c, time_name, NULL);
     CHECK(c->time != NULL);
     c->time->is_tag = false;
+    c->time->twin = NULL;
 }

@@ -52,6 +52,10 @@ struct json_column {
     /* The stored type; for a new column, inferred from the last value that implied a type. */
     enum value_type type;
     size_t tag_name; /* 1 + the index in the request's tag names; 0: not among them */
+    /* The stored name of the tag that an earlier request made of this column's key, or NULL. */
+    const char *twin;
+    const struct json_member *twin_value; /* in the current record */
+    struct json_column *twin_next;        /* the record's next column with a 'twin_value' */
 
     uint64_t filled_by; /* position of the last record that gave this column a value */
     /* Position of the last record that got this column from a document-wide tag. */

@@ -16,6 +16,7 @@
 #include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/catalog/written_name.h"
 
 enum { MICROSECOND_NS = 1000, STORED_DIGITS_MAX = 9 };
 
@@ -67,6 +68,7 @@ struct json_records {
     struct json_column **fresh; /* the record's new columns, which have no type yet */
     size_t fresh_count;
     size_t fresh_capacity;
+    struct json_column *twins; /* the first column with a 'twin_value' */
     struct buf series;
     bool has_time_value;
     bool has_good_field;
@@ -519,6 +521,11 @@ static enum err_code take_member(struct json_records *j, const struct json_key *
                        line_table_shown(c->name), (const char *)c->name.data);
     }
     c->filled_by = position;
+    if (c->twin != NULL && m->kind != JSON_KIND_NULL && m->kind < JSON_KIND_ARRAY) {
+        c->twin_value = m;
+        c->twin_next = j->twins;
+        j->twins = c;
+    }
     if (m->kind == JSON_KIND_NULL || is_marker(j, c, m)) {
         add_null(j, c);
         return ERR_OK;
@@ -529,6 +536,21 @@ static enum err_code take_member(struct json_records *j, const struct json_key *
     (void)err_wrap(e, "field \"%.*s\"", line_table_shown(key->name), (const char *)key->name.data);
     j->row->bad_column = c->name;
     return drop_field(j, c, e) ? ERR_OK : ERR_INVALID;
+}
+
+/* A key that has become a tag identifies the series even if the request does not name it. It fills
+ * its column too, which the writer's queries may read. A record may also give the tag itself. */
+static enum err_code add_twins(struct json_records *j, struct err *e)
+{
+    uint64_t position = j->row->record.position;
+    for (const struct json_column *c = j->twins; c != NULL; c = c->twin_next) {
+        struct json_column *tag = json_columns_find(&j->columns, bytes_str(c->twin), e);
+        if (tag == NULL || (tag->filled_by != position && tag->constant_by != position &&
+                            add_member(j, tag, c->twin_value, e) != ERR_OK)) {
+            return ERR_INVALID;
+        }
+    }
+    return ERR_OK;
 }
 
 /* An object that is being flattened. */
@@ -543,6 +565,7 @@ static enum err_code take_members(struct json_records *j, struct err *e)
 {
     struct level levels[JSON_RECORD_DEPTH_MAX];
     struct level *l = levels;
+    j->twins = NULL;
     *l = (struct level){&j->columns.root, &j->columns.root.first, j->parsed.member_count};
     for (size_t i = 0; i < j->parsed.member_count;) {
         const struct json_member *m = &j->parsed.members[i];
@@ -569,7 +592,7 @@ static enum err_code take_members(struct json_records *j, struct err *e)
             return ERR_INVALID;
         }
     }
-    return ERR_OK;
+    return add_twins(j, e);
 }
 
 /* --- keys --- */
@@ -582,7 +605,8 @@ static uint64_t hash_series(const struct json_records *j, const struct sql_recor
     for (const struct sql_record_value *v = r->values; v < r->values + r->value_count; v++) {
         size_t place = v->type == SQL_RECORD_TAG ? table_find_tag(t, v->name, 0) : SIZE_MAX;
         if (v->type == SQL_RECORD_TAG &&
-            (place == SIZE_MAX ? j->columns.is_plain : t->tags[place].primary)) {
+            (place == SIZE_MAX ? j->columns.is_plain || written_name_find(t, true, v->name) != NULL
+                               : t->tags[place].primary)) {
             hash += (hash64(v->name) | 1) * hash64(v->text);
         }
     }
@@ -686,7 +710,9 @@ static enum err_code use_arrival(struct json_records *j, struct err *e)
 
 static enum err_code map_record(struct json_records *j, struct err *e)
 {
-    size_t count = j->parsed.member_count + j->request->documents[j->place.document].tag_count + 1;
+    /* A member with a twin gives two values. */
+    size_t count =
+        (2 * j->parsed.member_count) + j->request->documents[j->place.document].tag_count + 1;
     if (count > j->item_capacity) {
         j->items = mem_grow(j->items, &j->item_capacity, count, sizeof *j->items);
     }

@@ -113,9 +113,13 @@ static enum err_code read_field(const struct reading *in, struct line_field *f, 
     const uint8_t *source = k->written.data;
     enum err_code code = ERR_OK;
     if (is_new(k->column)) {
+        size_t size = k->column->name.size;
         k = avoid_taken_names(in, k);
-        bool first = is_new(k->column) && k->line != in->line;
-        code = first ? begin_column(in, k->column, f->type, e) : ERR_OK;
+        if (is_new(k->column) && k->line != in->line) {
+            /* A writer's own "_field" proves nothing: a copy from InfluxDB adds that suffix. */
+            k->column->written.size = size < k->column->name.size ? size : 0;
+            code = begin_column(in, k->column, f->type, e);
+        }
     }
     struct draft_column *c = k->column;
     if (code == ERR_OK) {

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/utf8.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/schema_rules.h"
 
 enum {
@@ -40,12 +41,18 @@ static enum err_code check_new_tag(struct line_tables *set, const struct line_ta
 
 /* Adds a tag to the draft: a tag of the table that no line has used yet, or a new tag. */
 static enum err_code add_tag(struct line_tables *set, struct line_table *t, struct bytes name,
-                             size_t *place, struct err *e)
+                             size_t written_size, size_t *place, struct err *e)
 {
     const struct table *table = t->draft.table;
     size_t known = table == NULL ? SIZE_MAX : table_find_tag(table, name, 0);
     struct draft_tag tag = {.name = name, .type = VALUE_STRING, .primary = true, .fresh = true};
     tag.size_max = LIMIT_STRING_SIZE_MAX;
+    /* A line's own "_tag" is part of the name. JSON may be an export, which has stored names. */
+    if (set->cluster_version >= CLUSTER_VERSION_6 &&
+        (written_size < name.size ||
+         (!set->is_literal && point_name_stem(POINT_TAG, name).size > 0))) {
+        tag.written = (struct written_name){written_size, set->is_literal};
+    }
     if (known != SIZE_MAX) {
         tag = (struct draft_tag){.name = name,
                                  .type = table->tags[known].type,
@@ -81,13 +88,14 @@ static enum err_code read_tag(struct line_tables *set, struct line_table *t,
     enum err_code code = ERR_OK;
     struct bytes name = line_tables_unescape(set, LINE_TAG, written.name);
     struct bytes value = line_tables_unescape(set, LINE_TAG, written.value);
+    size_t written_size = name.size;
     size_t place = row_draft_find_tag(&t->draft, name, i);
     if (place == SIZE_MAX) {
         name = arena_copy(&set->arena, line_table_resolve(set, t, POINT_TAG, name));
         place = row_draft_find_tag(&t->draft, name, i);
     }
     if (place == SIZE_MAX) {
-        code = add_tag(set, t, name, &place, e);
+        code = add_tag(set, t, name, written_size, &place, e);
     }
     if (code == ERR_OK && tags->values[place].data != NULL) {
         code = err_set(e, ERR_INVALID, "tag \"%.*s\" is given twice", line_table_shown(name),

@@ -207,9 +207,34 @@ static enum point_part holder_of(const void *table, struct bytes name)
                                                                                 : POINT_NOTHING;
 }
 
+/* Whether the tag 'name' is known to be written under that very name. */
+static bool is_own_name(const struct row_draft *d, struct bytes name)
+{
+    struct stored_index index;
+    if (d->table != NULL && table_find_field(d->table, name, &index)) {
+        return written_name_of(table_field(d->table, index)).size == name.size;
+    }
+    return d->tags[row_draft_find_tag(d, name, 0)].written.size == name.size;
+}
+
+/* Like holder_of(), but a real tag such as "image_tag" is as unavailable as a column. */
+static enum point_part holder_for_suffix(const void *table, struct bytes name)
+{
+    const struct line_table *t = table;
+    enum point_part holder = holder_of(t, name);
+    return holder == POINT_TAG && is_own_name(&t->draft, name) ? POINT_FIELD : holder;
+}
+
 struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
                                 enum point_part part, struct bytes name)
 {
-    return point_name_resolve(&(struct point_table){.holder_of = holder_of, .self = t}, part, name,
-                              &set->scratch);
+    if (holder_of(t, name) == part) {
+        return name;
+    }
+    const struct table *table = t->draft.table;
+    const char *stored = table != NULL ? written_name_find(table, part == POINT_TAG, name) : NULL;
+    const struct point_table names = {
+        .holder_of = part == POINT_TAG ? holder_for_suffix : holder_of, .self = t};
+    return stored != NULL ? bytes_str(stored)
+                          : point_name_resolve(&names, part, name, &set->scratch);
 }

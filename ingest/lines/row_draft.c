@@ -416,6 +416,7 @@ static void put_column(struct buf *out, uint32_t field, const struct draft_colum
     wire_put_bytes(out, PB_COLUMN_DEFINITION_NAME, c->name);
     wire_put_uint(out, PB_COLUMN_DEFINITION_TYPE, c->type);
     wire_put_uint(out, PB_COLUMN_DEFINITION_NOT_NULL, c->not_null ? 1 : 0);
+    wire_put_uint(out, PB_COLUMN_DEFINITION_WRITTEN_SIZE, c->written.size);
     wire_end(out, mark);
 }
 
@@ -425,6 +426,8 @@ static void put_tag(struct buf *out, uint32_t field, const struct draft_tag *tag
     wire_put_bytes(out, PB_TAG_DEFINITION_NAME, tag->name);
     wire_put_uint(out, PB_TAG_DEFINITION_TYPE, tag->type);
     wire_put_uint(out, PB_TAG_DEFINITION_PRIMARY, 1);
+    wire_put_uint(out, PB_TAG_DEFINITION_WRITTEN_SIZE, tag->written.size);
+    wire_put_uint(out, PB_TAG_DEFINITION_WRITTEN_IN_JSON, tag->written.in_json);
     wire_end(out, mark);
 }
 

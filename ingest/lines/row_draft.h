@@ -17,6 +17,7 @@
 #include "base/bytes.h"
 #include "proto/command.h"
 #include "tsdb/catalog/table.h"
+#include "tsdb/catalog/written_name.h"
 #include "tsdb/core/arena.h"
 
 struct draft_column {
@@ -25,8 +26,9 @@ struct draft_column {
     uint32_t size_max;       /* maximum bytes of a STRING or BYTES value */
     uint32_t characters_max; /* 0: no limit in characters */
     bool not_null;
-    bool fresh; /* the column is not in the table yet */
-    bool used;  /* some row had a value */
+    bool fresh;                  /* the column is not in the table yet */
+    bool used;                   /* some row had a value */
+    struct written_name written; /* of a fresh column */
 
     /* Private to row_draft.c. These fields are valid only while 'request' is the draft's current
      * request. */
@@ -47,6 +49,7 @@ struct draft_tag {
     bool primary;
     bool not_null;
     bool fresh;
+    struct written_name written; /* of a fresh tag */
 };
 
 struct draft_value {

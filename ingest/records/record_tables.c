@@ -11,6 +11,7 @@
 #include "ingest/records/record_parts.h"
 #include "sql/dml/row_editor.h"
 #include "tsdb/apply/loss_account.h"
+#include "tsdb/catalog/written_name.h"
 
 struct cell {
     struct record_entry *entry;           /* the record that supplies this column, or NULL */
@@ -95,8 +96,15 @@ static bool find_target(const struct table *t, const struct sql_record_value *v,
 {
     enum point_part part = v->type == SQL_RECORD_TAG ? POINT_TAG : POINT_FIELD;
     bool is_found = find_field(t, v->name, index);
-    if (is_found && sql_record_is_tag_or_field(v->type) && !table_has_row_ids(t) &&
-        holder_at(t, *index) != part) {
+    if (!sql_record_is_tag_or_field(v->type) || table_has_row_ids(t) ||
+        (is_found && holder_at(t, *index) == part)) {
+        return is_found;
+    }
+    const char *stored = written_name_find(t, part == POINT_TAG, v->name);
+    if (stored != NULL) {
+        return find_field(t, bytes_str(stored), index);
+    }
+    if (is_found) {
         const struct point_table names = {.holder_of = holder_of, .self = t, .is_closed = true};
         struct buf scratch = {0};
         is_found = find_field(t, point_name_resolve(&names, part, v->name, &scratch), index);

@@ -16,6 +16,7 @@
 #include "tsdb/catalog/policy_links.h"
 #include "tsdb/catalog/table_role.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/catalog/written_name.h"
 
 /* --- lists --- */
 
@@ -129,12 +130,20 @@ static enum influxql_type field_type(enum sql_type type)
 }
 
 /* Returns a column's name as the client wrote it, without the suffix that line protocol ingest adds
- * when names clash. */
+ * when names clash. If the catalog does not record the name, a clash implies it. */
 static const char *written_name(struct sql_arena *a, const struct table *t, struct table_field f)
 {
     struct bytes stem = point_name_stem(f.is_tag ? POINT_TAG : POINT_FIELD, bytes_str(f.name));
     if (stem.size == 0) {
         return f.name;
+    }
+    struct bytes written = bytes_of(f.name, written_name_of(f).size);
+    if (written.size > 0) {
+        struct stored_index other;
+        bool is_taken = table_find_field(t, written, &other) &&
+                        (other.in_storage == 0 || table_field(t, other).is_tag == f.is_tag);
+        return is_taken || bytes_equal(written, bytes_str("time")) ? f.name
+                                                                   : sql_string(a, written);
     }
     size_t place = f.is_tag ? table_find_column(t, stem, 0) : table_find_tag(t, stem, 0);
     return place != SIZE_MAX && !(f.is_tag && place == 0) ? sql_string(a, stem) : f.name;

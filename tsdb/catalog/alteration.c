@@ -9,6 +9,7 @@
 #include "proto/wire_message.h"
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table_edit.h"
+#include "tsdb/catalog/written_name.h"
 
 struct change {
     uint32_t cluster_version;
@@ -118,6 +119,7 @@ static enum err_code add_column(const struct table *t, const struct change *c, s
     }
     column.position = table_next_position(t);
     n->columns[n->column_count++] = column;
+    written_name_record(n, false, c->subject, c->cluster_version);
     return code;
 }
 
@@ -135,6 +137,7 @@ static enum err_code add_tag(const struct table *t, const struct change *c, stru
     }
     tag.position = table_next_position(t);
     n->tags[n->tag_count++] = tag;
+    written_name_record(n, true, c->subject, c->cluster_version);
     return code;
 }
 

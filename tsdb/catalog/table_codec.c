@@ -9,6 +9,7 @@
 #include "tsdb/catalog/schema_rules.h"
 #include "tsdb/catalog/table.h"
 #include "tsdb/catalog/time_unit.h"
+#include "tsdb/catalog/written_name.h"
 
 enum {
     FLAG_NOT_NULL = 1,
@@ -208,6 +209,7 @@ static enum err_code parse_field(struct bytes message, bool is_tag, struct draft
         code = read_field(message, is_tag ? &of_tag : &of_column, place, d->cluster_version, &field,
                           e);
         draft_add(d, is_tag, &field);
+        written_name_record(t, is_tag, message, d->cluster_version);
     }
     return code;
 }

@@ -5,6 +5,7 @@
 #include "sql/hypertables/hypertables.h"
 #include "sql/tables/alter_history.h"
 #include "sql/transaction/relations/expiring_rows.h"
+#include "tsdb/catalog/written_name.h"
 
 void notify_of_owner(struct sql_execution *x)
 {
@@ -304,9 +305,9 @@ static struct sql_list describe_dropped_history(struct sql_execution *x, const s
     return notices;
 }
 
-/* Ingest stores a tag or field under a suffixed name only while its own name is taken. Returns the
- * warning for an action that frees such a name, or NULL. The catalog does not record whether ingest
- * or the user chose the suffix, so only the user can decide to rename. */
+/* Without a recorded written name, ingest uses a suffixed tag or field only while its own name is
+ * taken. Returns the warning for an action that frees such a name, or NULL. Only the user knows who
+ * chose the suffix, and can decide to rename. */
 static char *describe_freed_name(struct sql_execution *x, const struct table *t,
                                  const struct table_action *a)
 {
@@ -319,7 +320,8 @@ static char *describe_freed_name(struct sql_execution *x, const struct table *t,
     bool other_is_tag = !table_field(t, index).is_tag && index.in_storage != 0;
     const char *other = sql_printf(x->arena, "%s%s", name,
                                    point_name_suffix(other_is_tag ? POINT_TAG : POINT_FIELD));
-    if (!find_column(t, other, &index) || table_field(t, index).is_tag != other_is_tag) {
+    if (!find_column(t, other, &index) || table_field(t, index).is_tag != other_is_tag ||
+        written_name_of(table_field(t, index)).size > 0) {
         return NULL;
     }
     return sql_printf(x->arena,
