@@ -140,6 +140,58 @@ class Gaps(unittest.TestCase):
         self.run_all("DELETE FROM t WHERE v > 9000")
         self.assertIn("counts deleted rows", self.warning("max(v)", "AND k = 'b'"))
 
+    def test_a_purge_after_new_levels_in_its_transaction_loses_no_history(self):
+        purge = "DELETE FROM t WHERE ts < '2025-01-04'"
+        for *before, change, is_refused in (
+                ("ALTER DATABASE {} KEEP ROWS FOR 100y, 1h FOREVER", False), (KEEP, True),
+                (KEEP, KEEP.replace("1h", "30m FOR 100y, 1h"), True),
+                (KEEP, "ALTER TABLE t ALTER w TYPE float8", True),
+                (KEEP, "ALTER TABLE t ADD x int", False), (KEEP, KEEP, False)):
+            with self.subTest(change):
+                self.connect(self.new_database())
+                self.run_all(TABLE.removesuffix(KEEP), *before, "BEGIN",
+                             change.format(self.database), "SAVEPOINT s")
+                try:
+                    self.run_all(purge, "COMMIT")
+                except psycopg.errors.ActiveSqlTransaction:
+                    self.assertTrue(is_refused)
+                    self.run_all("ROLLBACK TO s", "COMMIT", purge)
+                self.assertEqual(self.connection.execute(
+                    "SELECT sum(v) FROM t WHERE ts > '-infinity'").fetchone(), (192,))
+
+    def test_restore_records_the_rows_that_expired_without_history(self):
+        keep = "ALTER TABLE t KEEP ROWS FOR 1s, 1s FOREVER"
+        start = "ALTER TABLE t SET (retention_start = '2020-01-01Z')"
+        for first_remedy in "SELECT 1", keep:
+            self.connect(self.new_database())
+            backup = f"{self.backups}/{self.database}"
+            self.run_all("CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)", keep,
+                         "INSERT INTO t VALUES ('2025-01-01', 1)", start)
+            self.node.run("backup", backup)
+            self.run_all("ALTER TABLE t DROP HISTORY",
+                         "INSERT INTO t VALUES (now() + interval '1s', 1)", "CHECKPOINT")
+            self.node.wait("expiry", lambda: not self.connection.execute("TABLE t").fetchall())
+            self.run_all(first_remedy, f"RESTORE TABLE t FROM BACKUP '{backup}'")
+            self.assertIn("lacks rows from", self.warning("sum(v)"))
+            self.assertEqual(self.warning("sum(v)", "AND ts < '2025-02-01'"), "")
+
+    def test_restore_counts_the_delayed_rows_of_a_later_checkpoint(self):
+        def total():
+            return self.connection.execute("SELECT sum(v) FROM t WHERE ts > '-infinity'").fetchone()
+
+        self.connect(self.new_database())
+        self.run_all("CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)",
+                     "ALTER TABLE t KEEP ROWS FOR 1d, 1h FOREVER",
+                     "INSERT INTO t VALUES ('2025-01-01 10:10', 1)", "CHECKPOINT",
+                     "ALTER TABLE t KEEP ROWS FOR 1d, 1h FOR 2d")
+        source = max(row[0] for row in self.connection.execute("SHOW CHECKPOINTS"))
+        self.run_all("INSERT INTO t VALUES ('2025-01-01 10:20', 10)", "CHECKPOINT",
+                     "ALTER TABLE t SET (retention_start = '2020-01-01Z')", "CHECKPOINT")
+        self.node.wait("expiry", lambda: self.run_all("CHECKPOINT") == "" and total() == (None,))
+        for _ in range(2):
+            self.run_all(f"RESTORE TABLE t FROM CHECKPOINT {source}")
+            self.assertEqual(total(), (11,))
+
     def test_a_rewrite_takes_the_gaps_of_its_own_transaction(self):
         self.run_all(f"{KEEP} EXCEPT (v)", "BEGIN", KEEP, "UPDATE t SET w = 0",
                      "ALTER TABLE t RENAME w TO x", "ALTER TABLE t ALTER line TYPE real", "COMMIT")

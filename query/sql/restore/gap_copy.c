@@ -2,6 +2,9 @@
 /* Closes, carries and adds the gaps of a restored view. */
 #include "sql/restore/gap_copy.h"
 
+#include "sql/dml/buckets/bucket_walk.h"
+#include "tsdb/ended/series_cursor.h"
+
 void gap_copy_note(struct time_range *times, const struct table *view, int64_t start)
 {
     int64_t width = view->declared.rollup.width;
@@ -121,4 +124,53 @@ void gap_copy_commit_lack(struct restorer *r, const struct table *t, const struc
     bucket_writer_put_gap(&w, t, &(struct rollup_gap){.cause = GAP_RESTORED, .times = times},
                           false);
     bucket_writer_end(&w);
+}
+
+/* Returns the start of the level's first bucket in 'times', or else times.last. A failed read can
+ * only make the result later. */
+static int64_t first_bucket(struct sql_context *c, const struct tsdb_view *v, const struct table *t,
+                            const struct table *level, struct time_range times)
+{
+    struct series_cursor *all = series_cursor_open(v, t, series_all());
+    struct bucket_walk walk;
+    struct err e;
+    bucket_walk_init(&walk, c, v, level, level->id);
+    for (const struct series *s = NULL;
+         times.first < times.last && sql_continue(c) && (s = series_cursor_next(all)) != NULL;) {
+        bucket_walk_begin(&walk, s, times);
+        int64_t start = bucket_walk_seek(&walk, times.first);
+        times.last = start < times.last ? start : times.last;
+    }
+    bucket_walk_deinit(&walk);
+    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    return times.last;
+}
+
+void gap_copy_commit_absence(struct restorer *r, const struct restore_item *item)
+{
+    const struct restore_item *table = restore_table_of(r, item);
+    if (table == NULL || table->is_created) {
+        return;
+    }
+    bool is_replaced =
+        !r->is_foreign && table->live_id == table->old->id && item->live_id != item->old->id;
+    struct tsdb_view *v = NULL;
+    const struct table *level = item->is_created || is_replaced ? restore_pin(r, item, &v) : NULL;
+    if (level == NULL) {
+        return;
+    }
+    const struct rollup_definition *d = &level->declared.rollup;
+    const struct bucket_scale scale = {d->width, d->origin};
+    const struct table *t = catalog_table_of_id(v->version->catalog, d->source_id);
+    int64_t taken = rollup_time_at(level->store, (int64_t)(r->source.time_us / 1000));
+    if (t->time_floor > taken) {
+        const struct time_range expired = {rollup_round_up(&scale, taken), t->time_floor - 1};
+        int64_t resumed = first_bucket(r->x->context, v, t, level, expired);
+        if (item->is_created || resumed != expired.first) {
+            gap_copy_commit_lack(r, t, level,
+                                 (struct time_range){rollup_round_down(&scale, taken),
+                                                     rollup_round_up(&scale, resumed + 1) - 1});
+        }
+    }
+    restore_unpin(r, v);
 }

@@ -26,5 +26,8 @@ void gap_copy_commit(const struct gap_copy *g, struct restorer *r, const struct 
 /* Commits a gap of whole rows. */
 void gap_copy_commit_lack(struct restorer *r, const struct table *t, const struct table *view,
                           struct time_range times);
+/* If a level was dropped after the source was taken, commits a gap for the newer rows that have
+ * expired without it. */
+void gap_copy_commit_absence(struct restorer *r, const struct restore_item *item);
 
 #endif

@@ -123,6 +123,23 @@ static struct bucket_words live_bucket(struct view_restore *k)
     return k->planned.total;
 }
 
+/* Whether the larger bucket 'b' of a later checkpoint has the rows of the live one. An earlier source
+ * may have given the live one while it was still open, or before delayed rows arrived. */
+static bool has_grown(const struct view_restore *k, int64_t old_start, struct bucket_words live,
+                      struct bucket_words b)
+{
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    if (b.start + d->width > k->seen) {
+        return true;
+    }
+    if (!table_is_history(k->old)) {
+        return old_start >= rollup_frozen_in(k->source->view, k->old);
+    }
+    const struct time_range before = bucket_row_span(d, live);
+    const struct time_range after = bucket_row_span(d, b);
+    return after.first <= before.first && before.last <= after.last;
+}
+
 /* Replaces the old bucket *b by the one that the view should get. False: the live one stays. */
 static bool merge(struct view_restore *k, int64_t old_start, struct bucket_words *b)
 {
@@ -130,8 +147,7 @@ static bool merge(struct view_restore *k, int64_t old_start, struct bucket_words
     const struct bucket_words live = live_bucket(k);
     bool is_larger = b->words[0] > live.words[0];
     if (k->source->previous != NULL) {
-        /* An earlier source may have given this bucket while it was still open. */
-        return is_larger && b->start + d->width > k->seen;
+        return is_larger && has_grown(k, old_start, live, *b);
     }
     if (is_larger ? counts_old_inputs(k, live, old_start) : agree(k, live, *b)) {
         bool changes = convert(k, &k->old_buckets, b) && bucket_merge(&k->merges[0], d, live, b);

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "sql/dml/buckets/bucket_changes.h"
-#include "sql/restore/restorer.h"
+#include "sql/restore/gap_copy.h"
 #include "tsdb/catalog/quota.h"
 
 /* Cutoffs follow the voters' clocks, which may be ahead of the commit times. */
@@ -241,6 +241,16 @@ static void warn_of_counts(struct restorer *r, const struct restore_item *item)
     }
 }
 
+static void record_absent_levels(struct restorer *r)
+{
+    for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
+        const struct restore_item *item = r->items.items[i];
+        if (!item->is_left_out && table_is_history(item->old)) {
+            gap_copy_commit_absence(r, item);
+        }
+    }
+}
+
 static void unfreeze_views(struct restorer *r)
 {
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
@@ -287,6 +297,7 @@ void restore_run_stages(struct restorer *r)
     }
     if (!restore_is_planning(r)) {
         unfreeze_views(r);
+        record_absent_levels(r);
     }
     restore_constraints(r);
     restore_rules(r);

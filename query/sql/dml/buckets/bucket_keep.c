@@ -96,6 +96,28 @@ static int64_t kept_end(struct sql_execution *x, const struct table *t, const st
     return whole <= end ? whole : rollup_round_up(&scale, last + 1);
 }
 
+/* A view created in this transaction has stored no buckets to keep. It reflects the DELETE, and the
+ * commit warns of that. History must outlive the rows, so a new level stops the statement. */
+static bool can_keep(struct sql_execution *x, const struct table *t, const struct table *view)
+{
+    struct sql_context *c = x->context;
+    bool is_new = sql_transaction_has_created(x->transaction, table_relation_id(view));
+    if (!table_is_history(view)) {
+        return !is_new;
+    }
+    if (!is_new && rollups_find(x->view->version->rollups, view->id) != NULL) {
+        return true;
+    }
+    if (sql_transaction_commit_levels(x->transaction, c, t->database)) {
+        sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
+                 "DELETE cannot keep the history of the old rows, because \"%s\" was created or "
+                 "rewritten during this transaction",
+                 view->name);
+        sql_hint(c, "Commit first, and delete the rows in a new transaction.");
+    }
+    return false;
+}
+
 void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_t first,
                           int64_t last)
 {
@@ -103,16 +125,11 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
     const struct table *view = NULL;
     for (size_t place = 0;
          sql_continue(c) && (view = sql_next_view_of(c->catalog, t, &place)) != NULL;) {
-        /* A view created in this transaction has stored no buckets to keep. It reflects the DELETE,
-         * and the commit warns of that. */
-        bool is_stored =
-            is_finest_level(view) && rollups_find(x->view->version->rollups, view->id) != NULL;
-        bool keeps = outlives_purge(view) && (is_stored || !table_is_history(view));
-        if (!keeps || sql_transaction_has_created(x->transaction, table_relation_id(view))) {
+        if (!outlives_purge(view) || (table_is_history(view) && !is_finest_level(view))) {
             continue;
         }
         int64_t end = kept_end(x, t, view, last);
-        if (end <= first) { /* no bucket before 'end' loses a row */
+        if (end <= first || !can_keep(x, t, view)) {
             continue;
         }
         (void)sql_await_buckets(x, view, end - 1);
