@@ -8,6 +8,7 @@
 #include "cli/backup/backup_progress.h"
 #include "cli/backup/backup_store.h"
 #include "cli/backup/cli_store.h"
+#include "cli/client/cluster_view.h"
 #include "cli/commands.h"
 #include "io/io_posix.h"
 #include "io/private_tmp.h"
@@ -141,7 +142,8 @@ struct copy {
     struct backup_store *store;
     struct object_store *bucket;
     struct backup_upload *upload;
-    uint64_t rate; /* bytes a second; 0: no limit */
+    uint64_t rate;       /* bytes a second; 0: no limit */
+    uint64_t cluster_id; /* that the backup must have; 0: any */
     /* First response of the latest attempt, with the backup's description. */
     Tidemark__V1__BackupResponse *first;
     /* The current request if it was shortened, else NULL. */
@@ -176,6 +178,13 @@ static enum err_code take_description(struct copy *c, struct bytes message, stru
         return err_set(e, ERR_NOT_FOUND, "the node has written a newer checkpoint meanwhile");
     }
     const Tidemark__V1__BackupDescription *d = c->first->description;
+    if (c->cluster_id != 0 && d->cluster_id != c->cluster_id) {
+        return err_set(e, ERR_STATE,
+                       "the backup of cluster %016" PRIx64
+                       " has reached a node of cluster %016" PRIx64
+                       "; remove that node from --endpoints",
+                       c->cluster_id, d->cluster_id);
+    }
     c->progress.size = backup_description_size(d);
     return c->upload != NULL ? backup_upload_begin(c->upload, d, &c->progress.done, e)
                              : backup_store_begin(c->store, d, &c->progress.done, e);
@@ -335,6 +344,21 @@ static enum err_code write_checkpoint(struct cli *cli, uint64_t *index, struct e
                        "--no-checkpoint)");
 }
 
+/* A fenced node serves backups, but lacks all writes since the recovery. It is therefore copied
+ * only if it is the sole endpoint. */
+static enum err_code choose_cluster(struct copy *c, struct err *e)
+{
+    struct cluster_view_choice choice = cluster_view_prefer_member(c->progress.cli->cluster);
+    if (choice.fenced != NULL) {
+        return err_set(e, ERR_STATE,
+                       "%s is fenced, and no other endpoint has a leader; give the nodes of the "
+                       "new cluster in --endpoints, or one fenced node alone to copy its old data",
+                       choice.fenced);
+    }
+    c->cluster_id = choice.cluster_id;
+    return ERR_OK;
+}
+
 static enum err_code open_target(struct copy *c, const char *target, struct err *e)
 {
     struct cli *cli = c->progress.cli;
@@ -461,6 +485,9 @@ static enum cli_exit run_backup(struct cli *cli)
     struct err e = {0};
     uint64_t index = 0;
     enum err_code code = open_target(&c, cli_argument(cli, 0), &e);
+    if (code == ERR_OK) {
+        code = choose_cluster(&c, &e);
+    }
     if (code == ERR_OK && !flag_switch(cli->flags, "no-checkpoint")) {
         code = write_checkpoint(cli, &index, &e);
     }

@@ -113,21 +113,34 @@ enum err_code cluster_view_ask(struct cli *cli, Tidemark__V1__ClusterStatusRespo
     return code;
 }
 
-void cluster_view_prefer_member(struct cluster *c)
+Tidemark__V1__NodeStatusResponse *cluster_view_ask_node(struct cluster *c, size_t endpoint)
+{
+    ProtobufCMessage *message = NULL;
+    enum err_code code =
+        cluster_ask_at(c, endpoint, "/tidemark.v1.Admin/NodeStatus",
+                       &tidemark__v1__node_status_response__descriptor, &message, NULL);
+    return code == ERR_OK ? (Tidemark__V1__NodeStatusResponse *)message : NULL;
+}
+
+struct cluster_view_choice cluster_view_prefer_member(struct cluster *c)
 {
     struct endpoint_list *endpoints = cluster_endpoints(c);
+    const char *fenced = NULL;
     for (size_t i = 0; endpoints->given > 1 && i < endpoints->given; i++) {
-        ProtobufCMessage *message = NULL;
-        if (cluster_ask_at(c, i, "/tidemark.v1.Admin/NodeStatus",
-                           &tidemark__v1__node_status_response__descriptor, &message,
-                           NULL) != ERR_OK) {
+        Tidemark__V1__NodeStatusResponse *n = cluster_view_ask_node(c, i);
+        if (n == NULL) {
             continue;
         }
-        bool active = is_active_member((Tidemark__V1__NodeStatusResponse *)message);
-        protobuf_c_message_free_unpacked(message, NULL);
+        bool active = is_active_member(n);
+        uint64_t cluster_id = n->cluster_id;
+        if (n->role == TIDEMARK__V1__ROLE__ROLE_FENCED) {
+            fenced = endpoints->addresses[i];
+        }
+        tidemark__v1__node_status_response__free_unpacked(n, NULL);
         if (active) {
             endpoints->current = i;
-            return;
+            return (struct cluster_view_choice){.cluster_id = cluster_id};
         }
     }
+    return (struct cluster_view_choice){.fenced = fenced};
 }

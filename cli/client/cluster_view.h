@@ -32,8 +32,17 @@ MUST_CHECK enum err_code cluster_view_ask_once(struct cluster *c,
  * responds. */
 MUST_CHECK enum err_code cluster_view_ask(struct cli *cli,
                                           Tidemark__V1__ClusterStatusResponse **out, struct err *e);
+/* Returns the status of one endpoint, which the caller owns, or NULL if it gives none. */
+Tidemark__V1__NodeStatusResponse *cluster_view_ask_node(struct cluster *c, size_t endpoint);
+
+/* All zeros if the user gave only one endpoint. */
+struct cluster_view_choice {
+    uint64_t cluster_id; /* of the chosen node; 0: none was chosen */
+    const char *fenced;  /* if none was chosen, the address of a fenced endpoint, or NULL */
+};
+
 /* Makes a node that leads or follows a leader the next to be asked, if an endpoint has one. For
  * requests that name a node, which the asked node looks up in its own configuration. */
-void cluster_view_prefer_member(struct cluster *c);
+struct cluster_view_choice cluster_view_prefer_member(struct cluster *c);
 
 #endif

@@ -178,6 +178,9 @@ class Small(Case):
         self.assertIn("is fenced", self.at([1], "doctor", code=4).stdout)
         for order in ([0, 1, 2], [2, 1, 0]):
             self.assertNotRegex(self.at(order, "doctor", code=4).stdout, "unavailable:|TwoClusters")
+        copied = self.at([2, 1, 0], "backup", self.folder / "daily", "--format=json")
+        self.assertEqual(json.loads(copied.stdout)["cluster_id"], c.status()["cluster_id"])
+        self.assertIn("is fenced", self.at([1, 2], "backup", self.folder / "old", code=1).stderr)
         with self.assertRaisesRegex(Failure, "57P03: this node is fenced"):
             self.insert("refused", 1)
         listed = self.at([1], "sql", "-e", "SET stale_reads = on; SHOW DATABASES")
