@@ -149,9 +149,31 @@ static enum cli_exit run_replace(struct cli *cli)
     return change(cli, "/tidemark.v1.Admin/ReplaceNode", &request.base, ERR_OK);
 }
 
-static enum cli_exit run_transfer(struct cli *cli)
+static enum cli_exit print_leader(struct cli *cli, const char *name, uint64_t term)
 {
     static const char *const columns[] = {"leader", "term"};
+    struct record_writer *w = cli_single(cli, columns, 2);
+    record_str(w, name);
+    record_uint(w, term);
+    record_close(w);
+    return cli_done(cli);
+}
+
+/* A repeated transfer is refused if an earlier attempt has made the node the leader. */
+static enum cli_exit settle_transfer(struct cli *cli, const char *name, struct err *refusal)
+{
+    Tidemark__V1__NodeStatusResponse *n =
+        cluster_view_ask_node(cli->cluster, cluster_endpoints(cli->cluster)->current);
+    bool leads = n != NULL && n->role == TIDEMARK__V1__ROLE__ROLE_LEADER && n->self != NULL &&
+                 strcmp(n->self->name, name) == 0;
+    enum cli_exit exit =
+        leads ? print_leader(cli, name, n->term) : cli_fail_change(cli, refusal, true);
+    tidemark__v1__node_status_response__free_unpacked(n, NULL);
+    return exit;
+}
+
+static enum cli_exit run_transfer(struct cli *cli)
+{
     Tidemark__V1__TransferLeadershipRequest request;
     tidemark__v1__transfer_leadership_request__init(&request);
     if (cli_argument(cli, 0) != NULL) {
@@ -164,18 +186,28 @@ static enum cli_exit run_transfer(struct cli *cli)
     cluster_view_prefer_member(cli->cluster);
     ProtobufCMessage *message = NULL;
     struct err e = {0};
-    if (cli_ask(cli, "/tidemark.v1.Admin/TransferLeadership", &request.base,
-                &tidemark__v1__transfer_leadership_response__descriptor, &message, &e) != ERR_OK) {
-        return cli_fail(cli, &e);
+    struct buf packed = {0};
+    struct buf reply = {0};
+    bool ambiguous = false;
+    cluster_pack(&request.base, &packed);
+    const struct cluster_request call = {"/tidemark.v1.Admin/TransferLeadership",
+                                         buf_bytes(&packed), CLUSTER_SLOW};
+    enum err_code code = cluster_call(cli->cluster, &call, &reply, &ambiguous, &e);
+    if (code == ERR_OK) {
+        code = cluster_unpack(&tidemark__v1__transfer_leadership_response__descriptor,
+                              buf_bytes(&reply), &message, &e);
+    }
+    buf_deinit(&packed);
+    buf_deinit(&reply);
+    if (code != ERR_OK) {
+        return ambiguous && code == ERR_STATE ? settle_transfer(cli, request.name, &e)
+                                              : cli_fail(cli, &e);
     }
     Tidemark__V1__TransferLeadershipResponse *answer =
         (Tidemark__V1__TransferLeadershipResponse *)message;
-    struct record_writer *w = cli_single(cli, columns, 2);
-    record_str(w, answer->leader);
-    record_uint(w, answer->term);
-    record_close(w);
+    exit = print_leader(cli, answer->leader, answer->term);
     tidemark__v1__transfer_leadership_response__free_unpacked(answer, NULL);
-    return cli_done(cli);
+    return exit;
 }
 
 static enum cli_exit run_acknowledge(struct cli *cli)

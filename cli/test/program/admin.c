@@ -335,6 +335,25 @@ TEST(program_admin, nodes_are_listed_and_changed_at_the_leader)
     fake_close(f);
 }
 
+TEST(program_admin, a_transfer_whose_answer_was_lost_succeeds_if_the_node_leads)
+{
+    for (int leads = 0; leads < 2; leads++) {
+        struct fake *f = fake_open(1, false);
+        fake_rule(f,
+                  (struct fake_rule){
+                      .method = "TransferLeadership", .from = 1, .count = 1, .action = FAKE_LOSE});
+        fake_rule(f, (struct fake_rule){.method = "TransferLeadership",
+                                        .from = 1,
+                                        .count = 2,
+                                        .status = GRPC_FAILED_PRECONDITION,
+                                        .message = "refused"});
+        fake_start(f);
+        EXPECT_INT(RUN(fake_endpoints(f), "node", "transfer", leads ? "n1" : "n2")->code, !leads);
+        EXPECT_INT(RUN(fake_endpoints(f), "node", "transfer", "n1")->code, 1);
+        fake_close(f);
+    }
+}
+
 TEST(program_admin, a_removed_node_at_the_first_endpoint_changes_no_result)
 {
     struct fake *removed = fake_open(1, false);
