@@ -193,6 +193,24 @@ class Recovery(unittest.TestCase):
         nodes.start_all()
         self.assertEqual(nodes.psql(DOUBTED), "")
 
+    def test_a_slot_is_lost_with_entries_that_its_consumer_may_have_read(self):
+        nodes = self.start()
+        nodes.psql("ALTER SYSTEM SET wal_level = logical")
+        for mode in ("point_in_time_recovery", "skip_any_corrupted_records"):
+            nodes.run("settings", "set", "ts.wal.recovery_mode", mode)
+            nodes.run("slot", "create", mode)
+            nodes.run("checkpoint")
+            nodes.psql(f"INSERT INTO notes VALUES ('lost in {mode}')")
+            nodes.stop(0, signal.SIGKILL)
+            nodes.start_all()
+            self.assertIn(mode, nodes.run("changes", mode).stdout)
+            nodes.stop(0, signal.SIGKILL)
+            self.lose_entries(nodes, f"lost in {mode}".encode(), f"lost in {mode}".encode())
+            nodes.start_all()
+            add(nodes, mode)
+            self.refused(nodes, "55000.*WAL was corrupt",
+                         f"SELECT * FROM pg_logical_slot_peek_changes('{mode}', NULL, NULL)")
+
     def test_salvage_without_a_loss_doubts_nothing(self):
         nodes = self.start()
         content = nodes.psql(CONTENT)

@@ -185,6 +185,10 @@ enum err_code change_log_change_slot(struct tsdb *db, struct bytes body, uint64_
     struct change_log *l = db->changes;
     struct slot_change change;
     enum err_code code = slot_change_read(body, &change, e);
+    if (code == ERR_OK && change.action == SLOT_LOSE_ALL &&
+        tsdb_cluster_version(db) < CLUSTER_VERSION_6) {
+        code = cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_6, "marking slots as lost");
+    }
     if (code == ERR_OK && change.action == SLOT_CREATE &&
         !is_logical(db->versions.current->settings)) {
         code = err_set(e, ERR_STATE,

@@ -70,11 +70,11 @@ enum err_code slot_change_read(struct bytes body, struct slot_change *out, struc
         wire_to_uint(PB_SLOT_CHANGE_LSN, &out->lsn),
         wire_to_uint(PB_SLOT_CHANGE_FROM_LSN, &out->from_lsn),
     };
-    if (!WIRE_READ(body, fields) || action < SLOT_CREATE || action > SLOT_DROP_ALL) {
+    if (!WIRE_READ(body, fields) || action < SLOT_CREATE || action > SLOT_LOSE_ALL) {
         return err_set(e, ERR_INVALID, "the change of a replication slot is malformed");
     }
     out->action = (enum slot_action)action;
-    if (action != SLOT_DROP_ALL && !is_valid_name(out->name)) {
+    if (action != SLOT_DROP_ALL && action != SLOT_LOSE_ALL && !is_valid_name(out->name)) {
         return refuse_name(e);
     }
     if (find_plugin(out->plugin) == SLOT_PLUGIN_END) {
@@ -112,7 +112,8 @@ static enum err_code refuse_lost(const struct replication_slot *slot, struct err
     char lost[LSN_TEXT_SIZE];
     return err_set(e, ERR_STATE,
                    "replication slot \"%s\" has lost its changes after %s, because it exceeded "
-                   "max_slot_wal_keep_size at %s: drop it, create it again and copy the tables",
+                   "max_slot_wal_keep_size or the WAL was corrupt at %s: drop it, create it again "
+                   "and copy the tables",
                    slot->name, lsn_print(slot->confirmed_lsn, confirmed),
                    lsn_print(slot->lost_lsn, lost));
 }
@@ -268,6 +269,15 @@ static enum err_code advance(struct slots *s, struct replication_slot *slot,
     return ERR_OK;
 }
 
+static void lose_all(struct slots *s, uint64_t index)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->items[i].lost_lsn == 0) {
+            s->items[i].lost_lsn = index;
+        }
+    }
+}
+
 enum err_code slots_change(struct slots *s, const struct slot_change *change, uint64_t index,
                            uint64_t *lsn, struct err *e)
 {
@@ -277,6 +287,8 @@ enum err_code slots_change(struct slots *s, const struct slot_change *change, ui
     *lsn = 0;
     if (change->action == SLOT_DROP_ALL) {
         s->count = 0;
+    } else if (change->action == SLOT_LOSE_ALL) {
+        lose_all(s, index);
     } else if (change->action == SLOT_CREATE) {
         code = exists ? err_set(e, ERR_EXISTS, "replication slot \"%s\" already exists",
                                 s->items[place].name)

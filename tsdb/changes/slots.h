@@ -46,7 +46,14 @@ struct slots {
 };
 
 /* log.v1.SlotChange.Action */
-enum slot_action { SLOT_NO_ACTION, SLOT_CREATE, SLOT_ADVANCE, SLOT_DROP, SLOT_DROP_ALL };
+enum slot_action {
+    SLOT_NO_ACTION,
+    SLOT_CREATE,
+    SLOT_ADVANCE,
+    SLOT_DROP,
+    SLOT_DROP_ALL,
+    SLOT_LOSE_ALL,
+};
 
 /* A log.v1.SlotChange, the body of a SLOT command. */
 struct slot_change {

@@ -81,7 +81,8 @@ TEST(change_log, a_slot_above_the_limit_says_that_it_lost_changes)
     put_many(&f, 100);
     EXPECT_STR(peek(&f, "s"),
                "replication slot \"s\" has lost its changes after 0/5, because it exceeded "
-               "max_slot_wal_keep_size at 0/9: drop it, create it again and copy the tables");
+               "max_slot_wal_keep_size or the WAL was corrupt at 0/9: drop it, create it again and "
+               "copy the tables");
     EXPECT_UINT(count_lines(peek(&f, "later")), 102);
     put_many(&f, 200);
     EXPECT(!has_table(&f));

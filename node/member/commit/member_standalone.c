@@ -9,7 +9,9 @@
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
+#include "proto/cluster_version.h"
 #include "tsdb/apply/gap_recall.h"
+#include "tsdb/changes/change_log.h"
 #include "tsdb/state/loss_recovery.h"
 
 /* --- replaying the WAL after the checkpoint --- */
@@ -103,6 +105,20 @@ static bool doubt_constraints(struct member *m)
     return doubts;
 }
 
+/* A consumer may have read the entries that the recovery mode has dropped. New entries can take
+ * their LSNs, and the consumer would skip those. */
+static void lose_slots(struct member *m)
+{
+    if (!storage_report(m->storage, STORAGE_LOCAL)->loss_found || !change_log_has_slots(m->db) ||
+        tsdb_cluster_version(m->db) < CLUSTER_VERSION_6) {
+        return;
+    }
+    struct buf body = {0};
+    slot_change_put(&body, &(struct slot_change){.action = SLOT_LOSE_ALL});
+    member_propose_own(m, COMMAND_SLOT, buf_bytes(&body));
+    buf_deinit(&body);
+}
+
 /* Continues or completes the replay. The node becomes ready only when the last entry is applied,
  * because until then the state lacks acknowledged writes. */
 void member_standalone_applied(struct member *m)
@@ -127,6 +143,7 @@ void member_standalone_applied(struct member *m)
     member_recovery_end(m);
     member_standalone_first(m);
     member_upgrade_standalone(m);
+    lose_slots(m);
     bool doubts = doubt_constraints(m);
     member_set_message(m, "%s", "");
     if (doubts || storage_report(m->storage, STORAGE_LOCAL)->loss_found) {
