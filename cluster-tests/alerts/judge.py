@@ -337,6 +337,7 @@ class Game:
             count, findings = verdict.compare_series(theirs, ours, timeline)
             counts.append(count)
             self.note(script.name, findings)
+            self.note(script.name, verdict.check_spacing(ours))
             self.note(script.name,
                       verdict.check_outage(ours, self.outage, self.missed.get(script.name, 0)))
             for side in ("ours each", "direct") if script in self.playing else ():

@@ -170,6 +170,13 @@ def compare_series(theirs: Record, ours: Record, timeline: Timeline) -> tuple[in
     return count, list(findings.values())
 
 
+def check_spacing(ours: Record) -> Iterator[str]:
+    """The first run is at once. All later samples of an unchanged rule lie on one grid."""
+    for a, b in itertools.pairwise(ours.runs()[1:]):
+        if round((b - a) * 1000) % (INTERVAL * 1000):
+            yield f"we recorded a sample at {b}, {b - a:.3f} s after the one before"
+
+
 def check_outage(ours: Record, outage: Span, missed: int) -> Iterator[str]:
     due = int((outage[1] - outage[0]) / INTERVAL)
     done = sum(outage[0] <= at <= outage[1] for at in ours.runs())

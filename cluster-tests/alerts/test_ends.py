@@ -191,6 +191,16 @@ class Results(AlertCase):
         self.assertEqual(self.sql("SELECT value FROM promql('min_over_time(seen[1h])')"),
                          [{"value": "2"}])
 
+    def test_a_raised_offset_records_no_time_twice_and_its_series_still_end(self):
+        self.start()
+        for offset in ("0s", "1h"):
+            self.sql(f"CREATE OR REPLACE RULES f (GROUP g EVERY 100ms (RECORD r OFFSET {offset} "
+                     f"AS PROMQL '1', ALERT a OFFSET {offset} AS PROMQL '1'))")
+            self.shown(f"SELECT FROM promql('count_over_time(ALERTS[5m] offset {offset}1ms) > 2')")
+        self.assertEqual(self.sql("SELECT * FROM promql('r offset 1h')"), [])
+        self.sql("DROP RULES f")
+        self.wait("stale markers", lambda: not self.sql("SELECT * FROM promql('r or ALERTS')"))
+
     def test_a_rule_that_moves_to_another_group_or_file_ends_no_alert(self):
         def load(file, group, value=1, wait="1h"):
             self.sql(f"CREATE OR REPLACE RULES {file} (GROUP {group} EVERY 100ms "

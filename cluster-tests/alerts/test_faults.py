@@ -219,6 +219,29 @@ class Nodes(AlertCase):
         load("2")
         self.assertEqual(self.sql("SELECT value FROM promql('sum_over_time(r[1h])')"),
                          [{"value": "3"}])
+        self.assertEqual(self.sql("SELECT value FROM promql('count_over_time(s[1h])')"),
+                         [{"value": "1"}])
+
+    def test_no_alert_resolves_while_the_table_of_samples_is_gone(self):
+        self.start()
+        self.sql("CREATE RULES f (GROUP g EVERY 100ms (RECORD r OFFSET 0 AS PROMQL '1', "
+                 "ALERT a OFFSET 0 NOTIFY chat AS PROMQL 'r'))")
+        self.sql("CREATE ALERT b EVERY 100ms NOTIFY chat AS SELECT value FROM promql('r')")
+        for name in "ab":
+            self.message(name)
+        # A write that is under way would create the table again.
+        self.sql("CREATE OR REPLACE RULES f (GROUP g EVERY 365d (RECORD r OFFSET 0 AS PROMQL '2', "
+                 "ALERT a OFFSET 0 NOTIFY chat AS PROMQL 'r', ALERT z AS PROMQL 'none'))")
+        self.shown("SHOW RULES", name="z", state="ok")
+        self.sql("ALTER TABLE samples RENAME TO old")
+        self.assertIn("was dropped", self.shown("SHOW RULES", name="b", state="failing")["error"])
+        self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
+        self.nodes.start_all()
+        for name in "rab":
+            self.shown("SHOW RULES", name=name, state="failing")
+        self.sql("ALTER TABLE old RENAME TO samples")
+        self.shown("SHOW RULES", name="b", state="ok")
+        self.assertEqual([self.chat.alerts(name, "resolved") for name in "ab"], [[], []])
 
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])

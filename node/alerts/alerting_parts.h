@@ -24,9 +24,12 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
-    bool is_changed; /* since its last run, it is new or replaced, or may have become an heir */
-    bool has_result; /* since it was loaded, and since a rule of its name was removed */
-    int64_t run_ms;  /* 0: it has not run on this leader */
+    bool is_changed;     /* since its last run, it is new or replaced, or may have become an heir */
+    int64_t owed_ms;     /* the period whose run was void, because the rule was replaced */
+    bool has_result;     /* since it was loaded, and since a rule of its name was removed */
+    int64_t run_ms;      /* 0: it has not run on this leader */
+    int64_t written_ms;  /* the time of its newest samples on this leader, or 0 */
+    bool has_seen_table; /* it uses PromQL, and the table of samples has existed */
     uint64_t duration_us;
     char *error;  /* of the last run; may be NULL */
     char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
@@ -83,9 +86,16 @@ void rule_states_forget(struct rule_states *s);
 void rule_states_wait(struct alerting *a, int64_t since_ms, int64_t outage_ms);
 /* Whether the rule waits for senders, or for the recording rules of its database. */
 bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s);
+/* Whether the rule uses PromQL, and the table of samples is gone. PromQL takes that for an empty
+ * table, which is right only before the first write. It notes in 's' that the table exists. */
+bool rule_state_misses_table(const struct alerting *a, struct rule_state *s);
+/* Returns the later of 'sample_ms' and the time of the rule's newest samples. Those lie ahead after
+ * its OFFSET was raised. */
+int64_t rule_state_newest_ms(const struct alerting *a, const struct rule_state *s,
+                             int64_t sample_ms);
 /* Applies the result of an alerting rule, and appends the samples of the metric ALERTS. */
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       bool is_partial, int64_t time_ms, struct buf *samples);
+                       bool is_partial, int64_t time_ms, int64_t sample_ms, struct buf *samples);
 /* Ends a run. 'error' is "" after a success. */
 void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
 

@@ -11,6 +11,7 @@
 #include "node/ingest/metric_request.h"
 #include "node/rules/rule_query.h"
 #include "node/sql/sql_server.h"
+#include "promql/evaluation/promql_evaluation.h"
 #include "sql/session/sql_language.h"
 #include "tsdb/access/access.h"
 
@@ -30,8 +31,9 @@ struct run {
     int64_t time_ms;
     int64_t clock_ms; /* the wall clock minus the monotonic one at the start */
     bool is_late;     /* it stands for a time in an outage, so it only records */
-    bool is_extra;    /* it lies between two times of its group, so it records nothing */
-    bool is_all_due;  /* a continuous query has sent later ones back */
+    struct scheduler_period period;
+    bool has_kept_samples; /* an earlier rule of this run has recorded its period before */
+    bool is_all_due;       /* a continuous query has sent later ones back */
     enum step step;
     bool is_waiting; /* for the task or the write */
 
@@ -41,6 +43,9 @@ struct run {
     struct continuous_turn turn;
     struct sightings recorded;
     bool knows_recorded;
+    bool is_dry; /* the query runs, but its result changes nothing */
+    bool misses_table;
+    int64_t written_ms; /* as in its state, at the start of the query */
     bool is_result_taken;
     struct buf samples;
     struct sql_error error;
@@ -189,6 +194,28 @@ static bool is_resting(const struct run *run, const struct rule_state *s)
     return rule_state_is_behind(a, s) || (is_early && !run->is_all_due);
 }
 
+/* After an outage or a change, a group runs at once. A second sample in one period would count twice
+ * in sum_over_time(), so an unchanged rule records none, unless it must show that it can write.
+ * The unchanged alerting rules after it may read its samples, so they run only for their time. */
+static void plan_query(struct run *run, const struct rule_state *s)
+{
+    const struct rule *r = s->rule;
+    const struct scheduler_period *period = &run->period;
+    bool repeats = period->is_recorded && !s->is_changed && (r->records || run->has_kept_samples);
+    bool is_owed = s->owed_ms == period->time_ms;
+    bool is_regular = !period->is_recorded || (repeats && (period->is_made_up || is_owed));
+    int64_t sample_ms = rule_sample_ms(r, is_regular ? period->time_ms : run->time_ms);
+    run->query = (struct rule_query){.rule = rule_of(run), .time_ms = sample_ms};
+    run->written_ms = rule_state_newest_ms(run->alerting, s, 0);
+    run->has_kept_samples |= repeats;
+    if (r->records) {
+        run->is_dry = (repeats && !is_owed && s->failure.count == 0) ||
+                      (!run->is_late && sample_ms < run->written_ms);
+    } else {
+        run->is_dry = repeats && !period->is_made_up;
+    }
+}
+
 static void start_query(struct run *run)
 {
     struct service *service = run->alerting->service;
@@ -215,8 +242,8 @@ static void start_query(struct run *run)
         run->step = WRITING;
         return;
     }
-    run->query =
-        (struct rule_query){.rule = rule_of(run), .time_ms = rule_sample_ms(s->rule, run->time_ms)};
+    plan_query(run, s);
+    run->misses_table = rule_state_misses_table(run->alerting, s);
     run->recorded = s->recorded;
     run->knows_recorded = s->knows_recorded;
     s->recorded = (struct sightings){0};
@@ -249,7 +276,7 @@ static void take_alerts(struct run *run, struct rule_state *s)
         alert_ledger_trim(&a->rules.ledger, &s->alerts, &q->seen, is_partial, count_max);
     bool fits = alert_ledger_fits(&a->rules.ledger, &s->alerts, &q->seen);
     if (fits) {
-        rule_state_update(a, s, &q->seen, is_partial, run->time_ms, &run->samples);
+        rule_state_update(a, s, &q->seen, is_partial, run->time_ms, q->time_ms, &run->samples);
     }
     if (!fits || (left_out > 0 && s->alerts.count < count_max)) {
         fail(run, "",
@@ -269,12 +296,19 @@ static void take_result(struct run *run)
     if (s == NULL || run->error.message[0] != '\0' || s->rule->is_continuous) {
         return;
     }
-    if (s->rule->records) {
+    if (run->misses_table || rule_state_misses_table(a, s)) {
+        fail(run, "",
+             "the table \"samples\" was dropped or renamed; bring it back, or write a sample to "
+             "create a new one");
+        return;
+    }
+    if (s->rule->records || run->is_dry) {
         rule_query_describe_shortfall(&run->query, run->query.seen.count, run->shortfall);
     } else if (!rule_state_is_behind(a, s) && !has_jumped) {
         take_alerts(run, s);
     }
-    if (!s->rule->records || !run->is_extra) {
+    if (!run->is_dry) {
+        s->written_ms = rule_state_newest_ms(a, s, run->query.time_ms);
         run->is_result_taken = true;
         start_write(run);
     }
@@ -285,7 +319,7 @@ static void clear_rule(struct run *run)
     rule_query_deinit(&run->query);
     sightings_deinit(&run->recorded);
     buf_deinit(&run->samples);
-    run->is_result_taken = run->knows_recorded = false;
+    run->is_result_taken = run->knows_recorded = run->is_dry = false;
     run->error = (struct sql_error){0};
     run->shortfall[0] = '\0';
     run->caller.error.code = ERR_OK;
@@ -308,7 +342,8 @@ static void conclude(struct run *run, struct rule_state *s)
     }
     mem_free(s->remark);
     s->remark = fault->text[0] != '\0' ? mem_strdup(fault->text) : NULL;
-    s->is_changed &= run->is_late || run->is_extra;
+    s->is_changed &= run->is_late;
+    (void)rule_state_misses_table(a, s); /* this run may have created the table */
     s->run_ms = run->time_ms;
     s->duration_us = io_monotonic_us(a->service->io) - run->start_us;
     a->rules.run_count++;
@@ -356,10 +391,14 @@ static bool return_recorded(struct run *run)
     }
     struct rule_state *s = rule_states_find(&a->rules, r->id);
     run->is_result_taken = run->knows_recorded = false;
+    if (s == NULL && run->misses_table) {
+        return true;
+    }
     if (s == NULL) {
+        int64_t end_ms = rule_sample_ms(r, a->now_ms);
         buf_reset(&run->samples);
         sightings_put_stale(&run->samples, kept, &(struct sightings){0},
-                            rule_sample_ms(r, a->now_ms) + 1);
+                            (end_ms > run->written_ms ? end_ms : run->written_ms) + 1);
         start_write(run);
         return false;
     }
@@ -370,16 +409,28 @@ static bool return_recorded(struct run *run)
     return true;
 }
 
+/* A rule that was replaced before its result was taken still owes the samples of this period. */
+static void note_void_run(const struct run *run)
+{
+    const struct rule_states *all = &run->alerting->rules;
+    struct rule_state *s = rule_states_find(all, rule_of(run)->id);
+    if (s != NULL && run->generation == all->generation && state_of(run) == NULL &&
+        !run->is_result_taken && !run->period.is_recorded) {
+        s->owed_ms = run->period.time_ms;
+    }
+}
+
 static void end_rule(struct run *run)
 {
+    note_void_run(run);
     if (!return_recorded(run)) {
         return;
     }
     struct rule_state *s = state_of(run);
     if (s != NULL && s->rule->is_continuous) {
         conclude_continuous(run, s);
-    } else if (s != NULL) {
-        conclude(run, s);
+    } else if (s != NULL && !(run->is_dry && s->failure.count > 0)) {
+        conclude(run, s); /* a dry run cannot show that a failure has ended */
     }
     clear_rule(run);
     run->position++;
@@ -409,16 +460,16 @@ static bool advance(struct run *run)
     return !run->is_waiting;
 }
 
-/* After an outage, each group runs at once. A sample between its regular ones would count twice in
- * sum_over_time(). It is needed only by a changed rule, by a failing rule that must show that it can
- * write, and by a later alerting rule, which may read it. */
+/* A changed rule runs for the present time. It needs new samples of the rules before it, if PromQL
+ * does not look back to those of this period. */
 static bool needs_samples(const struct run *run)
 {
+    bool is_old = run->time_ms - run->period.time_ms >= PROMQL_LOOKBACK_MS;
     bool records = false;
-    for (size_t i = 0; i < run->rules.count; i++) {
+    for (size_t i = 0; is_old && i < run->rules.count; i++) {
         const struct rule *r = run->rules.items[i];
         const struct rule_state *s = rule_states_find(&run->alerting->rules, r->id);
-        if (s != NULL && (r->records ? s->is_changed || s->failure.count > 0 : records)) {
+        if (s != NULL && s->is_changed && records) {
             return true;
         }
         records |= r->records;
@@ -475,7 +526,10 @@ void rule_runs_advance(struct rule_runs *r)
         for (size_t i = 0; i < job->count; i++) {
             rule_list_add(&run->rules, rule_ref(all->rules.items[job->first + i]));
         }
-        run->is_extra = !run->is_late && time_ms < job->recorded_ms && !needs_samples(run);
+        run->period = scheduler_claim_period(&all->scheduler, job->key, time_ms);
+        if (run->period.is_recorded && needs_samples(run)) {
+            run->period = (struct scheduler_period){.time_ms = time_ms};
+        }
         if (advance(run)) {
             remove_run(&r->first);
         }

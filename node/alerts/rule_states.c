@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The leader's state of each rule: its alerts, its recorded series and its last error. */
 #include <stdlib.h>
+#include <strings.h>
 
 #include "base/hash.h"
 #include "base/text/quote.h"
 #include "node/alerts/alerting_parts.h"
+#include "tsdb/catalog/catalog.h"
 
 enum { LONG_OUTAGE_MS = 3600 * 1000 };
 
@@ -44,6 +46,53 @@ bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s)
     return scheduler_is_behind(all, scheduler_find(all, rule_group_key(s->rule)));
 }
 
+/* --- samples --- */
+
+static bool uses_promql(const struct rule *r)
+{
+    static const char call[] = "promql(";
+    bool uses = r->is_promql;
+    for (const char *at = r->query; !uses && *at != '\0'; at++) {
+        uses = strncasecmp(at, call, strlen(call)) == 0;
+    }
+    return uses;
+}
+
+bool rule_state_misses_table(const struct alerting *a, struct rule_state *s)
+{
+    const struct rule *r = s->rule;
+    struct tsdb *db = member_tsdb(a->service->member);
+    if (db == NULL || !uses_promql(r)) {
+        return false;
+    }
+    struct catalog *c = tsdb_catalog(db);
+    struct table *t = NULL;
+    struct err e;
+    bool exists = catalog_find(c, bytes_str(r->database), bytes_str("samples"), &t, &e) == ERR_OK;
+    catalog_unref(c);
+    s->has_seen_table |= exists;
+    /* A write of any rule would create an empty table, and so resolve the alerts of the others. */
+    bool has_existed = s->has_seen_table;
+    for (size_t i = 0; i < a->rules.count && !has_existed; i++) {
+        const struct rule_state *other = &a->rules.states[i];
+        has_existed = other->has_seen_table && strcmp(other->rule->database, r->database) == 0;
+    }
+    return has_existed && !exists;
+}
+
+/* Samples in the future come from a wrong clock, and do not count. */
+int64_t rule_state_newest_ms(const struct alerting *a, const struct rule_state *s,
+                             int64_t sample_ms)
+{
+    return sample_ms < s->written_ms && s->written_ms <= a->now_ms ? s->written_ms : sample_ms;
+}
+
+/* A stale marker precedes the samples of its run, and follows all earlier ones. */
+static int64_t stale_ms(const struct alerting *a, const struct rule_state *s, int64_t sample_ms)
+{
+    return rule_state_newest_ms(a, s, sample_ms - 2) + 1;
+}
+
 /* --- results --- */
 
 /* A leader of release 0.5.0 would go on without the origin. To a receiver, that ends the alert. */
@@ -57,7 +106,7 @@ static struct alert_origin origin_of(const struct alerting *a)
 struct history {
     const struct rule_states *all;
     struct buf *samples;
-    int64_t run_ms, sample_ms;
+    int64_t run_ms, sample_ms, stale_ms;
 };
 
 static void put_history(const struct history *h, const struct alert *a, double value)
@@ -68,7 +117,7 @@ static void put_history(const struct history *h, const struct alert *a, double v
     labels_set(&labels, PROMQL_NAME, bytes_str("ALERTS"));
     labels_set(&labels, bytes_str("alertstate"), bytes_str(alert_phase_name(a->phase)));
     sighting_put_sample(h->samples, (struct sighting){.labels = buf_bytes(&labels), .value = value},
-                        h->sample_ms - (metric_value_is_stale(value) ? 1 : 0));
+                        metric_value_is_stale(value) ? h->stale_ms : h->sample_ms);
     buf_deinit(&labels);
 }
 
@@ -86,10 +135,10 @@ static const struct alert *find_predecessor(void *history, struct bytes labels)
 }
 
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       bool is_partial, int64_t time_ms, struct buf *samples)
+                       bool is_partial, int64_t time_ms, int64_t sample_ms, struct buf *samples)
 {
     const struct rule *r = s->rule;
-    struct history h = {&a->rules, samples, time_ms, rule_sample_ms(r, time_ms)};
+    struct history h = {&a->rules, samples, time_ms, sample_ms, stale_ms(a, s, sample_ms)};
     const struct alert_source source = {.id = r->id,
                                         .origin = origin_of(a),
                                         .is_partial = is_partial,
@@ -213,13 +262,14 @@ static bool has_twin(const struct rule *r, const struct rule_list *rules)
 static void end_series(struct alerting *a, struct rule_state *s)
 {
     struct buf samples = {0};
-    struct history h = {.samples = &samples, .sample_ms = rule_sample_ms(s->rule, a->now_ms)};
+    struct history h = {.samples = &samples,
+                        .stale_ms = stale_ms(a, s, rule_sample_ms(s->rule, a->now_ms))};
     for (size_t i = 0; s->rule->is_promql && i < s->alerts.count; i++) {
         put_history(&h, s->alerts.items[i], metric_value_of(METRIC_STALE_BITS));
     }
     /* The markers precede the first samples of a rule that takes over these series. */
-    sightings_put_stale(&samples, &s->recorded, &nothing, h.sample_ms - 1);
-    if (samples.size > 0 && !has_twin(s->rule, &a->rules.rules)) {
+    sightings_put_stale(&samples, &s->recorded, &nothing, h.stale_ms);
+    if (samples.size > 0 && !has_twin(s->rule, &a->rules.rules) && !rule_state_misses_table(a, s)) {
         rule_runs_write(a->runs, s->rule, &samples);
     } else {
         buf_deinit(&samples);
@@ -254,7 +304,7 @@ static void retire(struct alerting *a, struct rule_state *s)
         if (strcmp(heir->rule->name, r->name) == 0 &&
             strcmp(heir->rule->database, r->database) == 0) {
             heir->has_result = false;
-            heir->is_changed = true;
+            heir->is_changed |= !r->records || !has_twin(r, &all->rules);
             scheduler_find(&all->scheduler, rule_group_key(heir->rule))->due_ms = 0;
         }
     }
@@ -331,7 +381,8 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
         states[i].is_changed = s->is_loaded;
         if (old != NULL) {
             states[i] = *old;
-            states[i].is_changed |= !bytes_equal(old->rule->encoded, r->encoded);
+            states[i].is_changed |= r->records ? !rule_is_twin(old->rule, r)
+                                               : !bytes_equal(old->rule->encoded, r->encoded);
             states[i].rule = r;
             states[i].due_ms = 0; /* a continuous query may have been created again */
             *old = (struct rule_state){.rule = old->rule};
@@ -373,6 +424,9 @@ void rule_states_load_alerts(struct alerting *a, struct bytes stored)
     if (!alert_ledger_load(&a->rules.ledger, stored, a->now_ms, find_set, a)) {
         log_warn(a->service->log, "alerts", "rule-store-failed",
                  "reason=\"a stored alert has an unknown format\"");
+    }
+    for (struct rule_state *s = a->rules.states; s < a->rules.states + a->rules.count; s++) {
+        s->has_seen_table = s->rule->is_promql && s->alerts.count > 0; /* it has written ALERTS */
     }
     a->rules.is_loaded = true;
 }

@@ -55,6 +55,7 @@ void scheduler_set(struct scheduler *s, struct scheduled_job *jobs, size_t count
         if (old != NULL && old->every_ms == jobs[i].every_ms) {
             jobs[i].due_ms = old->due_ms;
             jobs[i].recorded_ms = old->recorded_ms;
+            jobs[i].made_up_ms = old->made_up_ms;
             jobs[i].missed_count = old->missed_count;
         }
     }
@@ -275,6 +276,27 @@ const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms,
     return occupy(s, next, *time_ms);
 }
 
+struct scheduler_period scheduler_claim_period(struct scheduler *s, uint64_t key, int64_t time_ms)
+{
+    struct scheduled_job *job = scheduler_find(s, key);
+    struct scheduler_period period = {.time_ms = time_ms};
+    if (scheduler_is_behind(s, job)) {
+        job->made_up_ms = time_ms;
+        return period;
+    }
+    if (job->records && time_ms < job->recorded_ms) {
+        period.time_ms = job->recorded_ms - job->every_ms;
+        period.is_recorded = true;
+        period.is_made_up = job->made_up_ms == period.time_ms;
+    } else if (job->records && job->recorded_ms != 0) {
+        /* A delayed run keeps the regular time, because the next leader may record that again. */
+        period.time_ms -= (time_ms - job->recorded_ms) % job->every_ms;
+    }
+    job->recorded_ms = job->records ? job->due_ms : 0;
+    job->made_up_ms = 0;
+    return period;
+}
+
 static void shift(int64_t *time_ms, int64_t jump_ms)
 {
     *time_ms += *time_ms != 0 ? jump_ms : 0;
@@ -286,6 +308,7 @@ void scheduler_shift(struct scheduler *s, int64_t jump_ms)
         shift(&s->jobs[i].due_ms, jump_ms);
         shift(&s->jobs[i].owed_ms, jump_ms);
         shift(&s->jobs[i].recorded_ms, jump_ms);
+        s->jobs[i].made_up_ms = 0;
     }
     for (size_t i = 0; i < s->lane_count; i++) {
         shift(&s->lanes[i].resume_ms, jump_ms);

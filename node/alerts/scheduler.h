@@ -35,7 +35,8 @@ struct scheduled_job {
     size_t first, count; /* for the owner */
     int64_t due_ms;      /* 0: at once */
     int64_t owed_ms;     /* the first time that it has missed in an outage; 0: none */
-    int64_t recorded_ms; /* after an outage, it has recorded all its times before this one */
+    int64_t recorded_ms; /* it has recorded all its times before this one; 0: unknown */
+    int64_t made_up_ms;  /* the missed time that its last run stood for, or 0 */
     size_t lane;
     uint64_t missed_count;
 };
@@ -73,6 +74,16 @@ struct scheduled_job *scheduler_find(const struct scheduler *s, uint64_t key); /
 /* Starts the job that has waited longest, and sets the time that its run stands for. Returns NULL
  * if no job may start. */
 const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms, int64_t *time_ms);
+
+/* How a run relates to the times at which its job records, once in each interval. */
+struct scheduler_period {
+    int64_t time_ms;  /* the time of the interval's samples */
+    bool is_recorded; /* by an earlier run */
+    bool is_made_up;  /* by the previous run, which stood for a missed time */
+};
+
+/* Call it once for each run that starts, with the time of that run. */
+struct scheduler_period scheduler_claim_period(struct scheduler *s, uint64_t key, int64_t time_ms);
 void scheduler_finish(struct scheduler *s, uint64_t key);
 
 /* Makes all lanes wait until 'resume_ms'. A job that records has missed the times from

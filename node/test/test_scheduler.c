@@ -109,6 +109,33 @@ TEST(scheduler, after_an_outage_the_missed_times_run_in_order_before_any_alert)
     scheduler_set(&s, NULL, 0);
 }
 
+static struct scheduler_period claim(struct scheduler *s, int64_t now_ms)
+{
+    struct scheduler_period period = scheduler_claim_period(s, 100, start(s, now_ms));
+    scheduler_finish(s, 100);
+    return period;
+}
+
+TEST(scheduler, a_period_is_recorded_once_and_at_its_regular_time)
+{
+    struct scheduler s = {0};
+    set_jobs(&s, 1);
+    s.jobs[0].records = true;
+    s.jobs[0].every_ms = 10000;
+    EXPECT_INT(claim(&s, 15000).time_ms, 15000);
+    EXPECT_INT(claim(&s, 33000).time_ms, 29900);
+    s.jobs[0].due_ms = 0;
+    struct scheduler_period period = claim(&s, 34000);
+    EXPECT(period.is_recorded && !period.is_made_up);
+    scheduler_wait(&s, 35000, 45000);
+    EXPECT(!claim(&s, 45000).is_recorded);
+    period = claim(&s, 45000);
+    EXPECT(period.is_recorded && period.is_made_up);
+    EXPECT_INT(period.time_ms, 39900);
+    EXPECT(!claim(&s, 49900).is_recorded);
+    scheduler_set(&s, NULL, 0);
+}
+
 TEST(scheduler, times_that_are_too_old_or_take_too_long_are_counted)
 {
     const int64_t end_ms = 100000 + (2 * SCHEDULER_PAST_MS);
