@@ -298,6 +298,24 @@ class Gaps(unittest.TestCase):
         self.connect(copy)
         self.check_count_outlives_rows(193)
 
+    def test_moved_rows_count_once_after_a_load_in_batches_or_without_gaps(self):
+        self.run_all("INSERT INTO t VALUES ('2025-01-03 0:30', 'a', 1, 2, 3)",
+                     "DELETE FROM t WHERE ts < '2025-01-03 0:20'",
+                     "ALTER TABLE t SET (tsdb.segmentby = 'k, line')")
+        definition, rows, records = (self.connection.execute(text).fetchall() for text in (
+            "SHOW CREATE TABLE t", "TABLE t", """SELECT export_buckets('"t@1h"')"""))
+        # Release 0.5.0 has recorded no gap for a new tag.
+        for loaded in records, [record for record in records if not record[0].startswith(b"G")]:
+            self.connect(self.new_database())
+            self.run_all(definition[0][-1])
+            self.connection.cursor().executemany("INSERT INTO t VALUES (%s, %s, %s, %s, %s)", rows)
+            for record in loaded:
+                self.connection.execute('INSERT INTO "t@1h" ("stored buckets") VALUES (%s)', record)
+                self.node.wait("the refresher", lambda: not self.connection.execute(
+                    "SELECT max(dirty_buckets) FROM pg_stat_materialized_views"
+                    " WHERE relname = 't@1h'").fetchone()[0])
+            self.check_count_outlives_rows(193)
+
 
 if __name__ == "__main__":
     unittest.main()

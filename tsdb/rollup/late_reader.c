@@ -254,7 +254,11 @@ static enum err_code put_next(struct late_reader *r, struct rows *out, struct er
                        : INT64_MAX;
     bool may_be_counted =
         late < INT64_MAX && late <= frozen && precedes_tag(&r->state->coverage, late);
-    if (may_be_counted && (r->has_unmarked || !has_only_copies(r, late))) {
+    /* A purge leaves rows only in the last such bucket. Earlier ones may never have been counted. */
+    bool may_be_lost =
+        may_be_counted && late < frozen &&
+        precedes_tag(&r->state->coverage, rollup_round_up(&r->state->scale, late + 1));
+    if (may_be_lost || (may_be_counted && (r->has_unmarked || !has_only_copies(r, late)))) {
         add_doubt(r, late);
     }
     if (code != ERR_OK || earlier(frozen, late) == INT64_MAX) {

@@ -437,13 +437,15 @@ static void load(const struct request *r, struct store_change *c, struct rollups
 }
 
 /* The table may have rows that the export never had. Lets history add those that an import has
- * frozen, from 'first' on. RESTORE and rewrites give no time, and see to such rows themselves. */
+ * frozen, from 'first' to before the change's 'last'. RESTORE and rewrites give no time, and see to such rows themselves. */
 static void mark_own_rows(const struct request *r, const struct store_change *c, struct version *v,
                           int64_t first)
 {
     struct rollup_state *s = rollups_edit(&v->rollups, r->view->id);
-    if (r->change.time_ms != 0 && first < s->frozen && late_marks_apply_to(v, s)) {
-        struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, s->frozen - 1);
+    int64_t end =
+        r->change.last < s->frozen ? rollup_round_down(&s->scale, r->change.last) : s->frozen;
+    if (r->change.time_ms != 0 && first < end && late_marks_apply_to(v, s)) {
+        struct rollup_mark mark = rollup_mark_of_all(c->db, c->index, first, end - 1);
         mark.kind = MARK_ABSORB_COPIES;
         rollup_marks_add(&s->marks, &mark);
         s->awaited_index = c->index;

@@ -28,6 +28,7 @@ struct rollup_export {
     struct err omission; /* why the first bucket was left out */
     struct buf record;
     struct rollup_coverage coverage;
+    size_t early_gaps; /* the position of put_early_gap() */
     size_t given_gaps;
 };
 
@@ -187,6 +188,20 @@ uint64_t rollup_export_omitted(const struct rollup_export *x, const char **reaso
     return x->omitted_count;
 }
 
+/* The gaps of tags also precede the buckets. Between two batches of a load, history would otherwise
+ * add the rows that a new tag has moved to another series. */
+static bool put_early_gap(struct rollup_export *x)
+{
+    while (x->series == NULL && x->early_gaps < x->coverage.count) {
+        const struct rollup_gap *gap = &x->coverage.gaps[x->early_gaps++];
+        if (gap->subject == GAP_OF_TAG) {
+            rollup_gap_put_record(&x->record, gap, x->source, false);
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A view without any bucket gets a record too. A load that did not learn its frozen boundary would
  * compute the deleted and expired buckets again from the rows. */
 enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, bool *done,
@@ -211,7 +226,7 @@ enum err_code rollup_export_next(struct rollup_export *x, struct bytes *record, 
     if (*done && x->given_gaps < x->coverage.count) {
         rollup_gap_put_record(&x->record, &x->coverage.gaps[x->given_gaps++], x->source, false);
         *done = false;
-    } else if (is_given && !*done) {
+    } else if (is_given && !*done && !put_early_gap(x)) {
         if (series_ends) {
             x->series = series_cursor_next(x->cursor);
         }

@@ -5,6 +5,7 @@
 
 #include "proto/write_builder.h"
 #include "sql/catalog/sql_stored_type.h"
+#include "sql/dml/buckets/dumped_history.h"
 #include "sql/dml/sql_row_writer.h"
 
 struct row_field {
@@ -37,7 +38,7 @@ struct sql_row_writer {
     uint64_t size_total;
     struct sql_arena scratch;
     bool scratch_used;
-    bool has_loaded_buckets;
+    struct dumped_history_notices told;
     uint8_t date[ROW_DATE_SIZE]; /* the date that was parsed last, and its seconds since 1970 */
     int64_t date_s;
 

@@ -256,19 +256,6 @@ static uint64_t memory_size(const struct sql_row_writer *w)
     return memtable_write_size(columns, w->request.series_count, w->request.row_count);
 }
 
-static void encode_buckets(struct sql_row_writer *w, struct buf *body)
-{
-    uint64_t now_ms = (uint64_t)sql_earliest_now(w->context) / 1000000;
-    struct cursor values = cursor_of(buf_bytes(&w->fields[0].column->values));
-    struct wire_field record;
-    sql_put_bucket_change(body, w->table,
-                          (struct rollup_change){.action = ROLLUP_LOAD, .time_ms = now_ms});
-    while (wire_next(&values, &record)) {
-        sql_put_exported_record(w->context, w->table, record.bytes, !w->has_loaded_buckets, body);
-        w->has_loaded_buckets = true;
-    }
-}
-
 bool sql_row_writer_finish(struct sql_row_writer *w)
 {
     if (w->request.row_count == 0 || sql_failed(w->context) || !sql_row_defaults_put_pending(w)) {
@@ -276,7 +263,8 @@ bool sql_row_writer_finish(struct sql_row_writer *w)
     }
     struct buf request = {0};
     if (table_is_rollup(w->table)) {
-        encode_buckets(w, &request);
+        dumped_history_put_load(w->transaction, w->context, w->table,
+                                buf_bytes(&w->fields[0].column->values), &w->told, &request);
     } else {
         write_builder_encode(&w->request, &request);
     }

@@ -2,9 +2,12 @@
 /* export_buckets(), through which EXPORT and pg_dump read the buckets of a materialized view. */
 #include <inttypes.h>
 
+#include "proto/cluster_version.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
+#include "sql/dml/buckets/bucket_walk.h"
+#include "sql/dml/buckets/dumped_history.h"
 #include "sql/rollups/rollups.h"
 #include "sql/states/view_engine.h"
 #include "tsdb/catalog/history.h"
@@ -19,6 +22,10 @@ struct bucket_export {
     /* For a level of history: that level as a new table would have it, whose measures are sorted. */
     struct table *fresh;
     struct bucket_converter *converter;
+    bool has_census; /* dumped_history.h */
+    bool has_strays;
+    struct bucket_walk rows;
+    struct buf record;
 };
 
 static void close_export(void *export)
@@ -27,6 +34,8 @@ static void close_export(void *export)
     if (x != NULL) {
         rollup_export_close(x->records);
         bucket_converter_close(x->converter);
+        bucket_walk_deinit(&x->rows);
+        buf_deinit(&x->record);
         table_unref(x->fresh);
         sql_view_engine_close(x->engine);
         mem_free(x);
@@ -101,13 +110,18 @@ static bool begin_export(struct sql_call *call)
         x->fresh->declared.rollup.origin = view->declared.rollup.origin;
         x->converter =
             bucket_converter_open(&view->declared.rollup, &x->fresh->declared.rollup, t, NULL);
+        x->has_census = catalog_cluster_version(call->context->catalog) >= CLUSTER_VERSION_6;
+        bucket_walk_init(&x->rows, call->context, call->context->view, view, 0);
     }
     x->view = view;
     x->engine = sql_view_engine_open(call->context->settings->io);
     x->records = rollup_export_open(call->context->view, view, first, frozen, x->engine);
     call->site->cache = x;
     call->site->release = close_export;
-    return true;
+    bool was_paused = sql_guard_pause();
+    x->has_strays = x->has_census && dumped_history_has_strays(call->context, view, &x->rows);
+    sql_guard_resume(was_paused);
+    return !sql_failed(call->context);
 }
 
 static void warn_of_omissions(const struct sql_context *c, const struct bucket_export *x)
@@ -133,16 +147,24 @@ static bool export_buckets(struct sql_call *call)
         bool done = false;
         struct err e;
         bool was_paused = sql_guard_pause();
-        const struct bucket_export *x = call->site->cache;
+        struct bucket_export *x = call->site->cache;
         enum err_code code = rollup_export_next(x->records, &record, &done, &e);
         if (code == ERR_OK && x->converter != NULL && !rollup_record_is_gap(record)) {
+            buf_reset(&x->record);
+            if (x->has_census && record.size > 0) {
+                dumped_history_put_census(call->context, x->view, &x->rows, x->has_strays, record,
+                                          &x->record);
+            }
             code = bucket_convert_record(x->converter, &record, &e);
+            buf_put_bytes(&x->record, record);
+            record = buf_bytes(&x->record);
         }
         sql_guard_resume(was_paused);
         if (code != ERR_OK) {
             return sql_fail_with(call->context, &e);
         }
-        bool has_record = record.size > 0 && sql_return_text(call, record);
+        bool has_record =
+            record.size > 0 && !sql_failed(call->context) && sql_return_text(call, record);
         if (done) {
             warn_of_omissions(call->context, call->site->cache);
             end_export(call->site);
