@@ -6,6 +6,7 @@ import dataclasses
 
 import audit
 import changes
+import copies
 import definitions
 import reads
 import undo
@@ -29,6 +30,7 @@ ALTERATIONS = [*RESHAPES, definitions.Create, definitions.Keep, changes.Write, c
 CHANGES = [changes.Write, changes.Delete, changes.Update, changes.Race, definitions.Convert]
 UPKEEP = [upkeep.Retire, upkeep.Cool, upkeep.Quota]
 READS = [reads.Query] * 6 + [reads.RunRule]
+ENDINGS = [copies.LoadDump, copies.RestoreOverdue]
 # Steps that are drawn one by one would rarely form these sequences. Each list gives one step.
 PLOTS = [[[undo.Save], MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
          [MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
@@ -44,7 +46,8 @@ PLOTS = [[[undo.Save], MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
 def steps_of(seed, script):
     """Each step depends on the model after the one before, so play them one by one."""
     dice = Dice(seed)
-    weights = {cls: cls.weight * dice.choice([0.3, 1, 1, 2]) for cls in STEPS.values()}
+    weights = {cls: cls.weight * dice.choice([0.3, 1, 1, 2]) for cls in STEPS.values()
+               if cls not in ENDINGS}
 
     def drawn(cls, nearby=False):
         db, dice.nearby = script.run_of(nearby).db, nearby
@@ -72,6 +75,8 @@ def steps_of(seed, script):
         cls, = dice.choices(list(weights), list(weights.values()))
         yield from drawn(cls, nearby=has_neighbour and dice.chance(0.1))
     yield from map(reads.RunRule, list(script.run_of(False).db.rules))
+    for cls in ENDINGS:
+        yield from drawn(cls)
 
 
 class Script:
