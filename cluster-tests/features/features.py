@@ -157,7 +157,7 @@ class Test:
         tables = [features for run in played.runs.values() for features in run.features.values()]
         meetings = sum(features.issuperset(self.arguments.meet) for features in tables)
         self.totals += Totals(
-            collections.Counter(passed=1, steps=len(played.steps), short=played.is_cut_short,
+            collections.Counter(passed=1, steps=len(played.steps), short=int(played.is_cut_short),
                                 meetings=meetings),
             collections.Counter(pairs.pairs_of(tables)),
             collections.Counter(set(played.met)))
