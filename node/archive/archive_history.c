@@ -145,8 +145,8 @@ static enum verdict judge(const struct archive_history *h, const struct archive_
     (void)archive_timeline_print(o->timeline, o->cluster_id, parent);
     if (o->timeline == 0) {
         (void)err_set(why, ERR_RANGE,
-                      "the files of %s name no origin, as after a salvage or a restore at cluster "
-                      "version 2; use a backup of that timeline",
+                      "the files of %s name no origin, as after a recovery, a salvage or a "
+                      "restore at cluster version 2; use a backup of that timeline",
                       name);
     } else if (o->timeline > h->backup.timeline) {
         (void)err_set(why, ERR_RANGE,
