@@ -277,6 +277,9 @@ static enum err_code run(struct import *m, struct err *e)
     if (code == ERR_OK && m->report.rows_read == 0) {
         cli_note(m->cli, "the file has no record, so nothing was stored or created");
     }
+    if (code == ERR_OK) {
+        code = import_sender_confirm(m->sender, e);
+    }
     return import_report_finish(&m->report, m->cli, code, e);
 }
 

@@ -295,6 +295,9 @@ static enum err_code run(struct import *m, struct err *e)
     }
     code = read_all(m, e);
     import_progress_show(&m->report, m->cli, true);
+    if (code == ERR_OK) {
+        code = import_sender_confirm(m->sender, e);
+    }
     return import_report_finish(&m->report, m->cli, code, e);
 }
 

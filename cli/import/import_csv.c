@@ -462,6 +462,9 @@ static enum err_code send_rows(struct import *m, struct err *e)
         cli_note(m->cli, "rows that were sent without an answer may be stored: check the table "
                          "before you import the file again");
     }
+    if (code == ERR_OK) {
+        code = import_sender_confirm(m->sender, e);
+    }
     return import_report_finish(&m->report, m->cli, code, e);
 }
 

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text/quote.h"
+#include "cli/client/cluster_view.h"
 #include "cli/import/import_window.h"
 #include "cli/import/json_flags.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -49,6 +50,9 @@ struct import_sender {
     struct buf request;    /* scratch */
     struct err last;       /* why the last failed attempt failed */
     uint64_t last_kept_ms; /* until this time, a connection failure does not overwrite 'last' */
+    size_t endpoint_last;  /* gave the last acknowledgement */
+    bool wants_cluster_id; /* endpoint_last is to be asked for it */
+    uint64_t cluster_id;   /* of the cluster that acknowledged the first rows; 0: unknown */
 };
 
 /* Opens a write session. The same request closes the previous session, if any. */
@@ -269,6 +273,8 @@ static void end_attempt(struct batch *b, struct window_end end)
             s->options.report->gap_ms_max = now - s->progress_ms;
         }
         s->progress_ms = now;
+        s->endpoint_last = b->endpoint;
+        s->wants_cluster_id = s->cluster_id == 0;
         free_batch(b);
     }
 }
@@ -365,8 +371,44 @@ static enum err_code call_and_wait(struct import_sender *s, struct batch *b, str
         return b->row_count == 0 ? err_wrap(e, "from line %" PRIu64 " on", b->line_first)
                                  : name_lines(b, e);
     }
+    b->endpoint = cluster_endpoints(s->options.cluster)->current;
     end_attempt(b, (struct window_end){.status = GRPC_OK});
     return ERR_OK;
+}
+
+/* --- the cluster's identity --- */
+
+static void learn_cluster_id(struct import_sender *s)
+{
+    if (!s->wants_cluster_id) {
+        return;
+    }
+    Tidemark__V1__NodeStatusResponse *n =
+        cluster_view_ask_node(s->options.cluster, s->endpoint_last);
+    s->wants_cluster_id = false;
+    if (n != NULL) {
+        s->cluster_id = n->cluster_id;
+        tidemark__v1__node_status_response__free_unpacked(n, NULL);
+    }
+}
+
+enum err_code import_sender_confirm(struct import_sender *s, struct err *e)
+{
+    Tidemark__V1__NodeStatusResponse *n =
+        s->cluster_id == 0 ? NULL : cluster_view_ask_node(s->options.cluster, s->endpoint_last);
+    if (n == NULL) {
+        return ERR_OK;
+    }
+    bool is_replaced = n->role == TIDEMARK__V1__ROLE__ROLE_FENCED ||
+                       (n->cluster_id != 0 && n->cluster_id != s->cluster_id);
+    tidemark__v1__node_status_response__free_unpacked(n, NULL);
+    if (!is_replaced) {
+        return ERR_OK;
+    }
+    return err_set(e, ERR_UNKNOWN_OUTCOME,
+                   "acknowledged rows may be missing, because another cluster has replaced cluster "
+                   "%016" PRIx64 " during the import; check the tables, and import what they lack",
+                   s->cluster_id);
 }
 
 /* --- the loop --- */
@@ -400,6 +442,7 @@ enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms, struc
         if (b == NULL) {
             uint64_t wait = wake - now < wait_ms ? wake - now : wait_ms;
             grpc_blocking_step(cluster_loop(s->options.cluster), (unsigned)wait);
+            learn_cluster_id(s);
             return check_state(s, e);
         }
         if (b->state.attempts == 1) {

@@ -2,7 +2,7 @@
 /* Sends the encoded requests of an import to the cluster, retries them, and adds their answers to
  * the report.
  *
- *   import_sender_open ──► [ has_room ──► add ] ... run ... until empty
+ *   import_sender_open ──► [ has_room ──► add ] ... run ... until empty ──► confirm
  *
  * Writes carry the id of a session, so several can be in flight: import_window.h decides which is
  * sent when. Lines, JSON and text rows have no id. They go one request at a time, so they take
@@ -58,5 +58,9 @@ void import_sender_add(struct import_sender *s, const struct import_part *part);
  * outcome, or an acknowledgement timeout. */
 MUST_CHECK enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms,
                                            struct err *e);
+/* Returns ERR_UNKNOWN_OUTCOME if the node that acknowledged the last rows is fenced, or is not in
+ * the cluster that acknowledged the first ones, as after a recovery. If that node does not respond,
+ * its acknowledgements stand. */
+MUST_CHECK enum err_code import_sender_confirm(struct import_sender *s, struct err *e);
 
 #endif

@@ -193,6 +193,36 @@ class Small(Case):
         self.rejoin([1, 2], 0)
         self.assertEqual(self.notes(2), {"shared", "last", "new"})
 
+    def test_an_import_that_continues_in_the_new_cluster_reports_no_success(self):
+        c = self.start(secured=False)
+        formats = {
+            "csv": (["--table=defaultdb.csv"], "time,v\n", "%d,%s\n"),
+            "lines": (["--lines=defaultdb"], "", 'lines v="%d%s" 1700000000\n'),
+            "js": (["--table=defaultdb.js", "--input-format=json", "--time-column=time"], "",
+                   '{"time":%d,"v":"%s"}\n')}
+        imports = {}
+
+        def rows(table, count):
+            return "".join(formats[table][2] % (1700000000 + i, "x" * 500) for i in range(count))
+
+        for table, (flags, header, _) in formats.items():
+            c.psql(f"CREATE TABLE {table} (time timestamptz PRIMARY KEY, v text)")
+            imports[table] = process = self.enterContext(subprocess.Popen(
+                self.command([0], "import", "-", "--time-format=epoch_s", *flags), text=True,
+                stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+            self.addCleanup(process.kill)
+            process.stdin.write(header + rows(table, 5000))  # several batches
+            process.stdin.flush()
+        c.wait("the first rows", lambda: all(
+            c.psql(f"SELECT count(*) FROM {table}") != "0" for table in formats))
+        self.kill([1, 2])
+        self.recover([0], [1, 2])
+        for table, process in imports.items():
+            _, errors = process.communicate(rows(table, 1), timeout=WAIT_SECONDS)
+            with self.subTest(table):
+                self.assertEqual(process.returncode, 1, errors)
+                self.assertRegex(errors, "another cluster has replaced|no longer has this import")
+
 
 class Troubles(Case):
     def test_voters_that_came_back_empty_join_without_a_login(self):
