@@ -146,6 +146,8 @@ class Gaps(unittest.TestCase):
                 ("ALTER DATABASE {} KEEP ROWS FOR 100y, 1h FOREVER", False), (KEEP, True),
                 (KEEP, KEEP.replace("1h", "30m FOR 100y, 1h"), True),
                 (KEEP, "ALTER TABLE t ALTER w TYPE float8", True),
+                (f"{KEEP} EXCEPT (v)", 'REFRESH MATERIALIZED VIEW "t@1h"', KEEP, True),
+                (KEEP, f"{KEEP} EXCEPT (w)", False),
                 (KEEP, "ALTER TABLE t ADD x int", False), (KEEP, KEEP, False)):
             with self.subTest(change):
                 self.connect(self.new_database())
@@ -158,6 +160,27 @@ class Gaps(unittest.TestCase):
                     self.run_all("ROLLBACK TO s", "COMMIT", purge)
                 self.assertEqual(self.connection.execute(
                     "SELECT sum(v) FROM t WHERE ts > '-infinity'").fetchone(), (192,))
+
+    def test_a_migration_may_purge_what_history_would_not_hold(self):
+        self.connect(self.new_database())
+        self.run_all(TABLE.removesuffix(KEEP), "INSERT INTO t VALUES ('1900-01-01', 'a', 1)")
+        keep = KEEP.replace("FOREVER", "FOR 100y")
+        for change, count in (keep, 1), (KEEP, 0), ("ALTER TABLE t ALTER w TYPE float8", 0):
+            with self.connection.transaction():
+                self.run_all(change)
+                self.assertEqual(self.connection.execute(
+                    "DELETE FROM t WHERE ts < '2000-01-01'").rowcount, count)
+
+    def test_a_purge_of_a_table_that_is_too_wide_loses_no_values(self):
+        columns = ", ".join(f"c{i} int" for i in range(301))
+        purge = "DELETE FROM t WHERE ts < '2025-01-04'"
+        self.connect(self.new_database())
+        self.run_all(f"CREATE TABLE t (ts timestamptz PRIMARY KEY, {columns})", KEEP, purge,
+                     "INSERT INTO t (ts, c300) VALUES ('2025-01-01', 7)")
+        self.assertRaises(psycopg.errors.ObjectNotInPrerequisiteState, self.run_all, purge)
+        self.run_all(f"{KEEP} EXCEPT (c0)", purge)
+        self.assertEqual(self.connection.execute(
+            "SELECT sum(c300) FROM t WHERE ts > '-infinity'").fetchone(), (7,))
 
     def test_restore_records_the_rows_that_expired_without_history(self):
         keep = "ALTER TABLE t KEEP ROWS FOR 1s, 1s FOREVER"

@@ -96,22 +96,66 @@ static int64_t kept_end(struct sql_execution *x, const struct table *t, const st
     return whole <= end ? whole : rollup_round_up(&scale, last + 1);
 }
 
+/* Whether the buckets of a stored time are past the retention of all levels. */
+static bool is_past_history(const struct sql_context *c, const struct table *t, int64_t time)
+{
+    const struct history_policy *p = &t->declared.history;
+    if (p->level_count == 0) {
+        return false;
+    }
+    size_t coarsest = p->level_count - 1;
+    uint64_t retention_ms = history_policy_retention(p, coarsest, t->retention_ms);
+    sql_wide oldest_ms = (sql_wide)sql_now_ms(c) - retention_ms - p->levels[coarsest].width_ms;
+    return retention_ms != 0 && time < oldest_ms * table_units_per_ms(t);
+}
+
+/* Whether this transaction has added an existing column to a level. No stored bucket has its values. */
+static bool has_gained_column(const struct sql_execution *x, const struct table *level)
+{
+    const struct rollup_definition *d = &level->declared.rollup;
+    const struct catalog *base = sql_transaction_base_catalog(x->transaction);
+    const struct table *before = catalog_table_of_id(base, level->id);
+    const struct table *t = catalog_table_of_id(base, d->source_id);
+    for (size_t i = 0; before != NULL && t != NULL && i < d->measure_count; i++) {
+        const struct rollup_measure *m = &d->measures[i];
+        if (m->function == MEASURE_FIRST &&
+            m->word_id >= before->declared.rollup.history.word_id_next &&
+            table_place_of_id(t, m->column_id) != SIZE_MAX) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A view created in this transaction has stored no buckets to keep. It reflects the DELETE, and the
- * commit warns of that. History must outlive the rows, so a new level stops the statement. */
-static bool can_keep(struct sql_execution *x, const struct table *t, const struct table *view)
+ * commit warns of that. History must outlive the rows, so a level that is new or lacks columns
+ * stops the statement. */
+static bool can_keep(struct sql_execution *x, const struct table *t, const struct table *view,
+                     int64_t last)
 {
     struct sql_context *c = x->context;
     bool is_new = sql_transaction_has_created(x->transaction, table_relation_id(view));
     if (!table_is_history(view)) {
         return !is_new;
     }
-    if (!is_new && rollups_find(x->view->version->rollups, view->id) != NULL) {
+    bool is_stored = !is_new && rollups_find(x->view->version->rollups, view->id) != NULL;
+    if (is_past_history(c, t, last)) {
+        return is_stored;
+    }
+    if (view->declared.rollup.history.is_partial) {
+        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                 "DELETE would lose values, because \"%s\" has too many columns for its history",
+                 t->name);
+        sql_hint(c, "Leave some out with ALTER TABLE ... KEEP ... EXCEPT.");
+        return false;
+    }
+    if (is_stored && !has_gained_column(x, view)) {
         return true;
     }
     if (sql_transaction_commit_levels(x->transaction, c, t->database)) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "DELETE cannot keep the history of the old rows, because \"%s\" was created or "
-                 "rewritten during this transaction",
+                 "changed during this transaction",
                  view->name);
         sql_hint(c, "Commit first, and delete the rows in a new transaction.");
     }
@@ -129,7 +173,7 @@ void sql_keep_old_buckets(struct sql_execution *x, const struct table *t, int64_
             continue;
         }
         int64_t end = kept_end(x, t, view, last);
-        if (end <= first || !can_keep(x, t, view)) {
+        if (end <= first || !can_keep(x, t, view, last)) {
             continue;
         }
         (void)sql_await_buckets(x, view, end - 1);
