@@ -412,6 +412,33 @@ class Json(unittest.TestCase):
                     self.influxql(f"SELECT image::field FROM {table} WHERE {tag}::tag = 'k'"),
                     [{"time": 1, "image": value}])
 
+    def test_a_new_comment_keeps_the_written_name(self):
+        self.store({"ts": DAY, "d": "a", "v": 0}, "time=ts")
+        self.store({"ts": DAY, "d": "a", "v": 0}, "time=ts&tags=d")
+        for v, text in enumerate(("'device'", "NULL", "''", "'written in JSON as text'"), 1):
+            self.sql.execute(f"COMMENT ON COLUMN t.d_tag IS {text}")
+            self.store([{"ts": DAY + v, "v": v, "d": d} for d in "ab"], "time=ts")
+            self.assertEqual(self.rows(f"SELECT d_tag FROM t WHERE v = {v} ORDER BY 1"),
+                             [("a",), ("b",)])
+        self.sql.execute("COMMENT ON COLUMN t.d_tag IS 'written as d_tag'")
+        self.store({"ts": DAY + 9, "v": 9, "d": "a"}, "time=ts")
+        self.assertEqual(self.rows("SELECT d_tag FROM t WHERE v = 9"), [(None,)])
+
+    def test_tags_that_telegraf_adds_with_sql_separate_series(self):
+        self.sql.execute("SET application_name = telegraf")
+        for i, action in enumerate(("ADD w int", "ADD CHECK (v > 0)",
+                                    "KEEP ROWS FOR 100y, 1h FOREVER")):
+            self.write(f't{i},h=a v=1,old="x" {DAY}')
+            self.sql.execute(f"ALTER TABLE t{i} {action}")
+            with self.sql.transaction():
+                self.sql.execute(f"ALTER TABLE t{i} ADD r text, ADD s text, ADD tag_id bigint")
+                for name in "r", "s", "old":
+                    self.sql.execute(f"COMMENT ON COLUMN t{i}.{name} IS 'tag'")
+                with self.sql.cursor().copy(f"COPY t{i} (time, v, r, s, tag_id) FROM STDIN") as c:
+                    for tags in ("a", "a", 1), ("b", "a", 1), ("a", None, 1), ("a", "a", 2):
+                        c.write_row(("2026-01-01", 2, *tags))
+            self.assertEqual(self.rows(f"SELECT count(*), count(old) FROM t{i}"), [(5, 1)])
+
     def test_freeing_a_name_warns_if_the_suffix_is_not_recorded(self):
         notices = []
         self.sql.add_notice_handler(lambda notice: notices.append(notice.message_primary))
@@ -419,10 +446,8 @@ class Json(unittest.TestCase):
                  "RENAME s TO old": 'field "s" as "s_field"',
                  "RENAME time TO ts": 'field "time" as "time_field"', "DROP v": "^$"}
         for i, (action, warning) in enumerate(cases.items()):
-            self.send(f"/write?db={self.database}",
-                      f"t{i},s=a d=1,s=1,time=1,v=1,v_tag=1\nt{i},d=a v=2")
-            for name in "d_tag", "s_field", "time_field":
-                self.sql.execute(f"COMMENT ON COLUMN t{i}.{name} IS NULL")
+            self.write(f"t{i},s=a d=1,s_field=1,time_field=1,v=1,v_tag=1")
+            self.sql.execute(f"ALTER TABLE t{i} ADD PRIMARY TAG d_tag text")
             notices.clear()
             self.sql.execute(f"ALTER TABLE t{i} {action}")
             self.assertRegex("".join(notices), warning)

@@ -28,11 +28,13 @@ struct written_name written_name_of(struct table_field f)
 {
     for (int i = 0; f.declared->comment != NULL && i < 2; i++) {
         const char *phrase = phrase_of(i == 1);
-        const char *found = strstr(f.declared->comment, phrase);
-        const char *name = found != NULL ? found + strlen(phrase) : "";
-        size_t size = strlen(name);
-        if (strncmp(name, f.name, size) == 0 && has_stem_of_size(f, size)) {
-            return (struct written_name){size, i == 1};
+        for (const char *found = strstr(f.declared->comment, phrase); found != NULL;
+             found = strstr(found + 1, phrase)) {
+            const char *name = found + strlen(phrase);
+            size_t size = strlen(name);
+            if (strncmp(name, f.name, size) == 0 && has_stem_of_size(f, size)) {
+                return (struct written_name){size, i == 1};
+            }
         }
     }
     return (struct written_name){0};
@@ -55,6 +57,17 @@ const char *written_name_find(const struct table *t, bool is_tag, struct bytes w
     return NULL;
 }
 
+char *written_name_comment(struct table_field f, struct written_name name, const char *text)
+{
+    const char *phrase = phrase_of(name.in_json);
+    if (text != NULL) {
+        return mem_format("%s - %s%.*s", text, phrase, (int)name.size, f.name);
+    }
+    /* Telegraf treats a column as a tag if the first word of its comment is "tag". */
+    const char *kind = f.is_key ? "tag (primary)" : "tag";
+    return mem_format("%s %s%.*s", f.is_tag ? kind : "field", phrase, (int)name.size, f.name);
+}
+
 void written_name_record(struct table *t, bool is_tag, struct bytes definition,
                          uint32_t cluster_version)
 {
@@ -71,10 +84,7 @@ void written_name_record(struct table *t, bool is_tag, struct bytes definition,
          !wire_read_one(definition, wire_to_uint(PB_TAG_DEFINITION_WRITTEN_IN_JSON, &in_json)))) {
         return;
     }
-    /* Telegraf treats a column as a tag if the first word of its comment is "tag". */
-    const char *kind = f.is_key ? "tag (primary)" : "tag";
-    char *text = mem_format("%s %s%.*s", is_tag ? kind : "field", phrase_of(in_json != 0),
-                            (int)size, f.name);
+    char *text = written_name_comment(f, (struct written_name){size, in_json != 0}, NULL);
     table_edit_declared(t, index)->comment = declarations_keep_text(t, text);
     mem_free(text);
 }

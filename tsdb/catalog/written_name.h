@@ -19,6 +19,9 @@ struct written_name {
 struct written_name written_name_of(struct table_field f);
 /* Returns the stored name of the tag or column that is recorded as 'written', or NULL. */
 const char *written_name_find(const struct table *t, bool is_tag, struct bytes written);
+/* Returns a comment for 'f' that starts with 'text', which may be NULL, and records 'name'. The
+ * caller frees it. */
+char *written_name_comment(struct table_field f, struct written_name name, const char *text);
 /* Sets the comment of the last tag or column of the unfinished table 't', if its TagDefinition or
  * ColumnDefinition gives a valid written name. */
 void written_name_record(struct table *t, bool is_tag, struct bytes definition,

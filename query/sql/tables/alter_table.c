@@ -4,6 +4,7 @@
 #include "proto/ingest/point_name.h"
 #include "sql/hypertables/hypertables.h"
 #include "sql/tables/alter_history.h"
+#include "sql/tables/telegraf_tags.h"
 #include "sql/transaction/relations/expiring_rows.h"
 #include "tsdb/catalog/written_name.h"
 
@@ -339,6 +340,7 @@ static void run_alter_table(struct sql_execution *x)
     if (alter_history_run(x, named, &alter)) {
         return;
     }
+    alter.actions = telegraf_tags_adapt(x, named.table, alter.actions);
     struct sql_list notices = describe_dropped_history(x, named.table, alter.actions);
     struct sql_list warnings = {0};
     for (uint32_t i = 0; i < alter.actions.count; i++) {
@@ -347,7 +349,8 @@ static void run_alter_table(struct sql_execution *x)
             sql_list_add(x->arena, &warnings, warning);
         }
     }
-    if (!alter_plain_table(x, &named, &alter) && named.table != NULL) {
+    if (telegraf_tags_may_follow(x, named.table, alter.actions) ||
+        (!alter_plain_table(x, &named, &alter) && named.table != NULL)) {
         run_alter_actions(x, named, alter.actions);
     }
     for (uint32_t i = 0; i < notices.count; i++) {

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* COMMENT ON, except for databases. */
 #include "proto/cluster_version.h"
+#include "proto/ingest/point_name.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/tables/table_changes.h"
+#include "sql/tables/telegraf_tags.h"
 #include "sql/transaction/definition_locks.h"
+#include "tsdb/catalog/written_name.h"
 
 enum subject { OF_RELATION, OF_COLUMN, OF_CONSTRAINT, OF_NOTHING };
 
@@ -150,6 +153,29 @@ static void unmark_tag(const struct table_draft *d, const char *column)
     sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING, "%s", e.text);
 }
 
+/* Appends the old comment's record of the written name to the new comment in *place, unless that has
+ * its own record. Without one, later writes could go to another tag or column. */
+static void keep_written_name(const struct table_draft *d, const char *column, const char **place)
+{
+    struct stored_index index;
+    if (!find_column(d->before, column, &index) ||
+        written_name_of(table_field(d->table, index)).size > 0) {
+        return;
+    }
+    struct table_field old = table_field(d->before, index);
+    struct written_name name = written_name_of(old);
+    struct bytes stem = point_name_stem(old.is_tag ? POINT_TAG : POINT_FIELD, bytes_str(column));
+    if (name.size == 0 || stem.size == 0 ||
+        (name.size > stem.size && !table_find_field(d->before, stem, &index))) {
+        return;
+    }
+    char *text = written_name_comment(old, name, *place);
+    *place = declarations_keep_text(d->table, text);
+    mem_free(text);
+    sql_notify(d->x, "the comment of \"%s\" still ends in its written name, which writes rely on",
+               column);
+}
+
 static void run_comment(struct sql_execution *x)
 {
     const struct comment *s = x->tree;
@@ -160,6 +186,9 @@ static void run_comment(struct sql_execution *x)
     sql_execution_newest_catalog(x, false);
     struct sql_named named = sql_named_find(x, s->name, SQL_RELATION_ANY, false);
     if (named.table != NULL && named.index == NULL && has_already(s, named.table)) {
+        return;
+    }
+    if (s->subject == OF_COLUMN && telegraf_tags_mark(x, s->name, named, s->part, s->text)) {
         return;
     }
     struct table_draft d;
@@ -181,6 +210,9 @@ static void run_comment(struct sql_execution *x)
         return;
     }
     *place = declarations_keep_text(d.table, stored_text(&d, s, named));
+    if (s->subject == OF_COLUMN) {
+        keep_written_name(&d, s->part, place);
+    }
     if (s->subject == OF_COLUMN && *place == NULL) {
         unmark_tag(&d, s->part);
     }
