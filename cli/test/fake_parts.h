@@ -62,6 +62,7 @@ struct fake {
     size_t table_count;
     struct row *rows;
     size_t row_count;
+    int64_t time_max; /* no row is later */
     uint64_t session; /* known; 0: none */
     uint64_t session_next;
     uint64_t floor;

@@ -59,9 +59,11 @@ void fake_table(struct fake *f, const char *database, const char *table, const c
     buf_deinit(&b);
 }
 
+/* Rows in time order need no search. The server answers no ping while it stores a request, so a
+ * client would take a long search for a hang. */
 void fake_store(struct fake *f, const struct row *row)
 {
-    for (size_t i = 0; i < f->row_count; i++) {
+    for (size_t i = 0; row->time <= f->time_max && i < f->row_count; i++) {
         if (f->rows[i].time == row->time && strcmp(f->rows[i].tags, row->tags) == 0) {
             f->rows[i] = *row;
             return;
@@ -69,6 +71,7 @@ void fake_store(struct fake *f, const struct row *row)
     }
     CHECK(f->row_count < ROWS_MAX);
     f->rows[f->row_count++] = *row;
+    f->time_max = row->time > f->time_max ? row->time : f->time_max;
 }
 
 void fake_row(struct fake *f, const char *tag_values, int64_t time, const char *values)
