@@ -69,6 +69,9 @@ bool telegraf_tags_mark(struct sql_execution *x, struct sql_table_name name, str
         !is_uncommitted(x, t, column)) {
         return false;
     }
+    if (x->transaction->steps.size > 0 || declared_has_default(table_field(t, index).declared)) {
+        return false; /* the column may have values, which its replacement would drop */
+    }
     struct table_action *actions = sql_new(x->arena, 2, sizeof *actions);
     actions[0] = (struct table_action){.kind = ACTION_DROP_COLUMN, .column.field.name = column};
     actions[1] = (struct table_action){.kind = ACTION_ADD_COLUMN};

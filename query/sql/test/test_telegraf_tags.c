@@ -11,6 +11,8 @@ TEST(telegraf_tags, only_a_column_that_telegraf_has_just_added_becomes_a_tag)
     PREPARE(c, "COMMENT ON COLUMN j.a IS 'tag'");
     PREPARE(c, "BEGIN; ALTER TABLE j ADD z text; ALTER TABLE j RENAME a TO b");
     PREPARE(c, "COMMENT ON COLUMN j.b IS 'tag'; COMMIT");
+    PREPARE(c, "BEGIN; ALTER TABLE j ADD y text; INSERT INTO j (time, y) VALUES (now(), 'y')");
+    PREPARE(c, "COMMENT ON COLUMN j.y IS 'tag'; COMMIT");
     EXPECT_UINT(stored_table(&f, "j")->tag_count, 0);
     PREPARE(c, "BEGIN; ALTER TABLE j ADD k text; COMMENT ON COLUMN j.k IS 'tag'; COMMIT");
     EXPECT_UINT(stored_table(&f, "j")->tag_count, 1);
