@@ -235,6 +235,8 @@ class Nodes(AlertCase):
         self.shown("SHOW RULES", name="z", state="ok")
         self.sql("ALTER TABLE samples RENAME TO old")
         self.assertIn("was dropped", self.shown("SHOW RULES", name="b", state="failing")["error"])
+        self.sql("CREATE ALERT gone EVERY 100ms NOTIFY chat AS PROMQL 'absent(r)'")
+        self.message("gone")
         self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
         self.nodes.start_all()
         for name in "rab":
@@ -242,6 +244,15 @@ class Nodes(AlertCase):
         self.sql("ALTER TABLE old RENAME TO samples")
         self.shown("SHOW RULES", name="b", state="ok")
         self.assertEqual([self.chat.alerts(name, "resolved") for name in "ab"], [[], []])
+
+    def test_rules_that_are_created_again_need_no_table_of_samples(self):
+        self.start()
+        for value in "1234":
+            self.sql(f"CREATE RULES f (GROUP g EVERY 365d (RECORD r OFFSET 0 AS PROMQL '{value}'))")
+            self.shown("SELECT value FROM promql('r')", value=value)
+            self.shown("SELECT viewname FROM pg_views", viewname="metrics")
+            self.sql("DROP TABLE samples CASCADE")
+            self.sql("DROP RULES f")
 
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])

@@ -30,6 +30,7 @@ struct rule_state {
     int64_t run_ms;      /* 0: it has not run on this leader */
     int64_t written_ms;  /* the time of its newest samples on this leader, or 0 */
     bool has_seen_table; /* it uses PromQL, and the table of samples has existed */
+    uint64_t lineage;    /* of that table; 0: unknown */
     uint64_t duration_us;
     char *error;  /* of the last run; may be NULL */
     char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
@@ -89,6 +90,9 @@ bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s);
 /* Whether the rule uses PromQL, and the table of samples is gone. PromQL takes that for an empty
  * table, which is right only before the first write. It notes in 's' that the table exists. */
 bool rule_state_misses_table(const struct alerting *a, struct rule_state *s);
+/* The rules may have been dropped and created again, also with their database. They then no longer
+ * miss a table of samples that was dropped. */
+void rule_states_forget_dropped_tables(struct alerting *a);
 /* Returns the later of 'sample_ms' and the time of the rule's newest samples. Those lie ahead after
  * its OFFSET was raised. */
 int64_t rule_state_newest_ms(const struct alerting *a, const struct rule_state *s,

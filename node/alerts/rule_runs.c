@@ -270,7 +270,8 @@ static void take_alerts(struct run *run, struct rule_state *s)
     struct alerting *a = run->alerting;
     struct rule_query *q = &run->query;
     size_t count_max = rule_alerts_max(s->rule);
-    bool is_partial = rule_query_is_partial(q) || a->outages.is_blocked; /* new rows are missing */
+    /* A blocked disk keeps new rows from the query. */
+    bool is_partial = rule_query_is_partial(q) || a->outages.is_blocked || run->misses_table;
     size_t count = q->seen.count;
     size_t left_out =
         alert_ledger_trim(&a->rules.ledger, &s->alerts, &q->seen, is_partial, count_max);
@@ -296,18 +297,18 @@ static void take_result(struct run *run)
     if (s == NULL || run->error.message[0] != '\0' || s->rule->is_continuous) {
         return;
     }
-    if (run->misses_table || rule_state_misses_table(a, s)) {
+    run->misses_table |= rule_state_misses_table(a, s);
+    if (run->misses_table) {
         fail(run, "",
              "the table \"samples\" was dropped or renamed; bring it back, or write a sample to "
              "create a new one");
-        return;
     }
     if (s->rule->records || run->is_dry) {
         rule_query_describe_shortfall(&run->query, run->query.seen.count, run->shortfall);
     } else if (!rule_state_is_behind(a, s) && !has_jumped) {
         take_alerts(run, s);
     }
-    if (!run->is_dry) {
+    if (!run->is_dry && !run->misses_table) {
         s->written_ms = rule_state_newest_ms(a, s, run->query.time_ms);
         run->is_result_taken = true;
         start_write(run);

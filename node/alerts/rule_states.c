@@ -69,6 +69,7 @@ bool rule_state_misses_table(const struct alerting *a, struct rule_state *s)
     struct table *t = NULL;
     struct err e;
     bool exists = catalog_find(c, bytes_str(r->database), bytes_str("samples"), &t, &e) == ERR_OK;
+    s->lineage = exists ? table_lineage(t) : s->lineage;
     catalog_unref(c);
     s->has_seen_table |= exists;
     /* A write of any rule would create an empty table, and so resolve the alerts of the others. */
@@ -78,6 +79,20 @@ bool rule_state_misses_table(const struct alerting *a, struct rule_state *s)
         has_existed = other->has_seen_table && strcmp(other->rule->database, r->database) == 0;
     }
     return has_existed && !exists;
+}
+
+void rule_states_forget_dropped_tables(struct alerting *a)
+{
+    struct tsdb *db = member_tsdb(a->service->member);
+    struct catalog *c = db != NULL ? tsdb_catalog(db) : NULL;
+    for (size_t i = 0; c != NULL && i < a->rules.count; i++) {
+        struct rule_state *s = &a->rules.states[i];
+        if (s->lineage != 0 && rule_state_misses_table(a, s) &&
+            catalog_find_lineage(c, s->rule->database, s->lineage) == NULL) {
+            s->has_seen_table = false;
+        }
+    }
+    catalog_unref(c);
 }
 
 /* Samples in the future come from a wrong clock, and do not count. */
@@ -427,6 +442,7 @@ void rule_states_load_alerts(struct alerting *a, struct bytes stored)
     }
     for (struct rule_state *s = a->rules.states; s < a->rules.states + a->rules.count; s++) {
         s->has_seen_table = s->rule->is_promql && s->alerts.count > 0; /* it has written ALERTS */
+        (void)rule_state_misses_table(a, s);
     }
     a->rules.is_loaded = true;
 }
