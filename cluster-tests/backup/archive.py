@@ -338,11 +338,11 @@ class Archive(unittest.TestCase):
             node.psql("SELECT pg_switch_wal()")
             node.wait("a failure", lambda: "differ" in archive_of(node, 0)["failure"])
             self.assertEqual(foreign.read_text(), "other content")
-            foreign.unlink()
             # The command stores the file and then fails, so the node repeats it.
             node.psql(documented_command(vault)[:-1] + "; exit 7'")
-            node.wait("the copy", lambda: "exit code 7" in archive_of(node, 0)["failure"])
-            self.assertTrue(foreign.exists())
+            node.wait("the new command", lambda: "exit code 7" in archive_of(node, 0)["failure"])
+            foreign.unlink()
+            node.wait("the copy", foreign.exists)
             node.psql(documented_command(vault))
             await_archive(node)
 
