@@ -12,6 +12,8 @@
 #include "node/service/service_internal.h"
 #include "rpc/net_wake.h"
 
+struct rule_query;
+
 enum { ALERTING_JUMP_MS_MIN = 2000 }; /* a smaller step of the clock is ignored */
 
 #define LABEL_RULE bytes_str("rule") /* of TidemarkRuleFailing */
@@ -98,8 +100,8 @@ void rule_states_forget_dropped_tables(struct alerting *a);
 int64_t rule_state_newest_ms(const struct alerting *a, const struct rule_state *s,
                              int64_t sample_ms);
 /* Applies the result of an alerting rule, and appends the samples of the metric ALERTS. */
-void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       bool is_partial, int64_t time_ms, int64_t sample_ms, struct buf *samples);
+void rule_state_update(struct alerting *a, struct rule_state *s, const struct rule_query *q,
+                       bool is_partial, int64_t time_ms, struct buf *samples);
 /* Ends a run. 'error' is "" after a success. */
 void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
 

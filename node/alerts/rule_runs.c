@@ -277,7 +277,7 @@ static void take_alerts(struct run *run, struct rule_state *s)
         alert_ledger_trim(&a->rules.ledger, &s->alerts, &q->seen, is_partial, count_max);
     bool fits = alert_ledger_fits(&a->rules.ledger, &s->alerts, &q->seen);
     if (fits) {
-        rule_state_update(a, s, &q->seen, is_partial, run->time_ms, q->time_ms, &run->samples);
+        rule_state_update(a, s, q, is_partial, run->time_ms, &run->samples);
     }
     if (!fits || (left_out > 0 && s->alerts.count < count_max)) {
         fail(run, "",

@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/text/quote.h"
 #include "node/alerts/alerting_parts.h"
+#include "node/rules/rule_query.h"
 #include "tsdb/catalog/catalog.h"
 
 enum { LONG_OUTAGE_MS = 3600 * 1000 };
@@ -149,11 +150,12 @@ static const struct alert *find_predecessor(void *history, struct bytes labels)
     return bequests_find(((const struct history *)history)->all, labels);
 }
 
-void rule_state_update(struct alerting *a, struct rule_state *s, const struct sightings *seen,
-                       bool is_partial, int64_t time_ms, int64_t sample_ms, struct buf *samples)
+void rule_state_update(struct alerting *a, struct rule_state *s, const struct rule_query *q,
+                       bool is_partial, int64_t time_ms, struct buf *samples)
 {
     const struct rule *r = s->rule;
-    struct history h = {&a->rules, samples, time_ms, sample_ms, stale_ms(a, s, sample_ms)};
+    const struct sightings *seen = &q->seen;
+    struct history h = {&a->rules, samples, time_ms, q->time_ms, stale_ms(a, s, q->time_ms)};
     const struct alert_source source = {.id = r->id,
                                         .origin = origin_of(a),
                                         .is_partial = is_partial,
