@@ -69,7 +69,8 @@ bool telegraf_tags_mark(struct sql_execution *x, struct sql_table_name name, str
         !is_uncommitted(x, t, column)) {
         return false;
     }
-    if (x->transaction->steps.size > 0 || declared_has_default(table_field(t, index).declared)) {
+    bool has_only_ddl = x->transaction->steps.size == x->transaction->definitions.steps.size;
+    if (!has_only_ddl || declared_has_default(table_field(t, index).declared)) {
         return false; /* the column may have values, which its replacement would drop */
     }
     struct table_action *actions = sql_new(x->arena, 2, sizeof *actions);
