@@ -86,6 +86,21 @@ class Settings(Case):
         self.await_answer("SELECT value FROM promql('m_v')", "2")
         self.assertEqual(len(agent.errors()), 1)
 
+    def test_a_tag_outside_the_key_is_refused_until_it_is_primary(self):
+        self.sql("CREATE TABLE m (time timestamptz PRIMARY KEY, host text, v float8)"
+                 " WITH (joins_rows)")
+        agent = self.start(self.output("postgresql").replace("keys = true", "keys = false"))
+        agent.send("m,host=a v=1 1000000000")
+        self.await_answer("SELECT host FROM m", "a")
+        agent.send("m,host=b v=2 1000000000")
+        self.node.wait("the write", lambda: agent.errors() or self.sql("SELECT v FROM m") == "2")
+        self.assertIn("would replace each other", str(agent.errors()))
+        self.sql("BEGIN; ALTER TABLE m RENAME host TO old_host;"
+                 "ALTER TABLE m ADD PRIMARY TAG host text; COMMIT")
+        self.sql("UPDATE m SET host = old_host WHERE old_host IS NOT NULL")
+        agent.send("m,host=b v=2 1000000000")
+        self.await_answer("SELECT host, v FROM m ORDER BY v", "a|1\nb|2")
+
     def test_a_view_with_a_suffix_replaces_a_second_schema(self):
         with self.assertRaisesRegex(Failure, r"(?s)0A000.*schema public.*suffix"):
             self.sql("CREATE SCHEMA telegraf")

@@ -15,6 +15,7 @@
 #include "sql/statements/copy_batches.h"
 #include "sql/statements/copy_statement.h"
 #include "sql/statements/sql_date_trial.h"
+#include "sql/statements/telegraf_rows.h"
 #include "sql/transaction/definition_locks.h"
 #include "sql/types/sql_binary.h"
 
@@ -359,6 +360,7 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
     format.keeps_mark = sql_is_dump_session(x->context);
     sql_copy_reader_init(&in.reader, x->context, &format, plan->targets.count);
     in.writer = sql_row_writer_open(x->context, x->transaction, &plan->targets);
+    telegraf_rows_guard(x, &plan->targets, in.writer);
     read_data(&in, client);
     if (sql_failed(x->context)) {
         explain_error(&in);

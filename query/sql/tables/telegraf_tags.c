@@ -4,13 +4,12 @@
 
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/statements/telegraf_rows.h"
 #include "sql/transaction/transaction_state.h"
 
 static bool applies_to(const struct sql_execution *x, const struct table *t)
 {
-    const struct sql_settings *s = x->context->settings;
-    const char *name = s->setting != NULL ? s->setting(s->session, "application_name") : NULL;
-    return t != NULL && t->joins_rows && name != NULL && strcmp(name, "telegraf") == 0 &&
+    return t != NULL && t->joins_rows && telegraf_is_client(x) &&
            catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_3;
 }
 
