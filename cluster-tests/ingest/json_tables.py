@@ -7,6 +7,7 @@ json_tables.py PROGRAMS [unittest options]
 import datetime
 import decimal
 import gzip
+import itertools
 import json
 import pathlib
 import subprocess
@@ -412,6 +413,52 @@ class Json(unittest.TestCase):
                     self.influxql(f"SELECT image::field FROM {table} WHERE {tag}::tag = 'k'"),
                     [{"time": 1, "image": value}])
 
+    def test_a_tag_that_really_ends_in_the_suffix_may_arrive_second(self):
+        self.write("a d=1 0\na,d=k v=1 1\nb d=1 0")
+        for table, at in itertools.product("ab", (1, 2, 3)):
+            if at == 3:
+                self.sql.execute(f"ALTER TABLE {table} ADD CHECK (v > 0)")
+            self.write(f"{table},d=k v=1 {at}\n{table},d_tag=k v=2 {at}")
+            for tag, value in ("d", 1), ("d_tag", 2):
+                self.assertEqual(self.influxql(f"SELECT v FROM {table} WHERE {tag}::tag = 'k'"),
+                                 [{"time": i + 1, "v": value} for i in range(at)])
+
+    def test_a_field_that_really_ends_in_the_suffix_has_its_own_column(self):
+        arrivals = (["{0} {1} 1", "{0} {2} 1"], ["{0} {1} 1\n{0} {2} 1"], ["{0} {1},{2} 1"])
+        orders = itertools.permutations(("s=1", "s_field=2"))
+        for i, (requests, fields) in enumerate(itertools.product(arrivals, orders)):
+            with self.subTest(requests=requests, fields=fields):
+                for request in requests:
+                    self.write(request.format(f"t{i},s=a", *fields))
+                for at in 2, 3:
+                    self.write("\n".join(f"t{i},s=a {field} {at}" for field in fields))
+                    self.sql.execute(f"ALTER TABLE t{i} ADD CHECK (s <> '')")
+                self.assertEqual(self.influxql(f"SELECT s::field, s_field FROM t{i}"),
+                                 [{"time": at, "s": 1, "s_field": 2} for at in (1, 2, 3)])
+
+    def test_a_table_that_is_not_plain_refuses_a_field_whose_column_holds_another(self):
+        for table, first, second in ("a", "s", "s_field"), ("b", "s_field", "s"):
+            self.write(f"{table},s=a {first}=1 1")
+            self.sql.execute(f"ALTER TABLE {table} ADD CHECK (s <> '')")
+            line = f"{table},s=a {second}=2 1"
+            self.assertIn("holds another field",
+                          str(self.send(f"/write?db={self.database}&precision=s", line)))
+            self.sql.execute(f"ALTER TABLE {table} ADD s_field_field float8")
+            self.sql.execute(f"COMMENT ON COLUMN {table}.s_field_field IS 'written as {second}'")
+            self.write(line)
+            self.assertEqual(self.rows(f"SELECT s_field, s_field_field FROM {table}"), [(1, 2)])
+
+    def test_a_copy_from_influxdb_and_json_use_stored_names(self):
+        for table in "ab":
+            self.write(f"{table},s=a {'s' if table == 'a' else 'v'}=1 1")
+            for at in 2, 5:
+                self.grpc.call("WriteLines", None, database=self.database,
+                               lines=f"{table},s=a s_field=2 {at}".encode())
+                self.store({"ts": DAY + at, "s": "a", "s_field": 2}, "time=ts", table)
+                self.write(f"{table},s=a s=2 {at}")
+                self.sql.execute(f"ALTER TABLE {table} ADD CHECK (s <> '')")
+            self.assertEqual(self.rows(f"SELECT count(*) FROM {table} WHERE s_field = 2"), [(6,)])
+
     def test_a_new_comment_keeps_the_written_name(self):
         self.store({"ts": DAY, "d": "a", "v": 0}, "time=ts")
         self.store({"ts": DAY, "d": "a", "v": 0}, "time=ts&tags=d")
@@ -446,7 +493,8 @@ class Json(unittest.TestCase):
                  "RENAME s TO old": 'field "s" as "s_field"',
                  "RENAME time TO ts": 'field "time" as "time_field"', "DROP v": "^$"}
         for i, (action, warning) in enumerate(cases.items()):
-            self.write(f"t{i},s=a d=1,s_field=1,time_field=1,v=1,v_tag=1")
+            self.write(f"t{i},s=a d=1,v=1,v_tag=1")
+            self.sql.execute(f"ALTER TABLE t{i} ADD s_field float8, ADD time_field float8")
             self.sql.execute(f"ALTER TABLE t{i} ADD PRIMARY TAG d_tag text")
             notices.clear()
             self.sql.execute(f"ALTER TABLE t{i} {action}")

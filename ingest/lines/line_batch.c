@@ -693,6 +693,7 @@ enum err_code line_batch_read(struct line_batch *b, const struct catalog *catalo
     b->counts = options->before;
     line_tables_begin(&b->tables, catalog, options->database, options->create,
                       &options->series_limits, text.size);
+    b->tables.has_stored_names = options->has_stored_names || options->source != NULL;
     enum err_code code = check_database(b, e);
     if (code == ERR_OK && options->source != NULL) {
         code = read_points(b, text.size, e);

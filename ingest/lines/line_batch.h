@@ -69,7 +69,9 @@ struct line_options {
     int64_t now_ns;    /* since 1970 UTC; for lines without a time, truncated to the unit */
     bool guesses_unit; /* the timestamps pass through line_value_guess_ns(); unit_ns is 1 */
     bool create;       /* create missing databases, tables, columns and tags */
-    size_t size_max;   /* approximate size limit of a write request; 0: the size of a log entry */
+    /* A field's name already has the suffix of its column, as in a copy from InfluxDB. */
+    bool has_stored_names;
+    size_t size_max; /* approximate size limit of a write request; 0: the size of a log entry */
     struct series_limits series_limits; /* zeros: the defaults */
     struct future_rule future;
     struct overlap_rule overlap;

@@ -50,11 +50,25 @@ static bool is_new(const struct draft_column *c)
     return c->fresh && !c->used;
 }
 
-/* Adds suffixes to a field name until it differs from the timestamp column and all tags. The result
- * is not cached, because the tags of a refused line are removed again. */
+static bool is_suffixed(const struct draft_column *c)
+{
+    return c->written.size > 0 && c->written.size < c->name.size;
+}
+
+/* Whether a new column records that it holds a field whose name has that size. */
+static bool needs_record(const struct line_tables *set, const struct draft_column *c, size_t size)
+{
+    return set->cluster_version >= CLUSTER_VERSION_6 &&
+           (size < c->name.size ||
+            (!set->has_stored_names && point_name_stem(POINT_FIELD, c->name).size > 0));
+}
+
+/* Adds suffixes to a field name until it differs from the timestamp column, all tags and the columns
+ * of other fields. The result is not cached, because the tags of a refused line are removed again. */
 static struct line_column *avoid_taken_names(const struct reading *in, struct line_column *k)
 {
     struct line_table *t = in->table;
+    t->line = in->line;
     size_t size = line_table_resolve(in->set, t, POINT_FIELD, k->column->name).size;
     while (k->column->name.size < size) {
         if (k->renamed == NULL) {
@@ -112,12 +126,11 @@ static enum err_code read_field(const struct reading *in, struct line_field *f, 
     struct line_column *k = find_column(in, f->name);
     const uint8_t *source = k->written.data;
     enum err_code code = ERR_OK;
-    if (is_new(k->column)) {
+    if (is_new(k->column) || is_suffixed(k->column)) {
         size_t size = k->column->name.size;
         k = avoid_taken_names(in, k);
         if (is_new(k->column) && k->line != in->line) {
-            /* A writer's own "_field" proves nothing: a copy from InfluxDB adds that suffix. */
-            k->column->written.size = size < k->column->name.size ? size : 0;
+            k->column->written.size = needs_record(in->set, k->column, size) ? size : 0;
             code = begin_column(in, k->column, f->type, e);
         }
     }
@@ -160,10 +173,11 @@ static enum line_step next_field(const struct reading *in, struct line_reader *r
 /* --- fast path for the "usual" fields: those of an earlier line --- */
 
 /* Returns whether the fast path can fill this column: an existing DOUBLE or INT64 column whose name
- * needs no escapes. */
+ * needs no escapes and is the written one. */
 static bool may_be_usual(const struct draft_column *c)
 {
-    bool plain = !c->fresh && (c->type == VALUE_DOUBLE || c->type == VALUE_INT64);
+    bool plain =
+        !c->fresh && !is_suffixed(c) && (c->type == VALUE_DOUBLE || c->type == VALUE_INT64);
     for (size_t i = 0; i < c->name.size && plain; i++) {
         uint8_t byte = c->name.data[i];
         plain = byte != '\\' && byte != ',' && byte != ' ' && byte != '=';

@@ -59,6 +59,7 @@ static enum err_code add_tag(struct line_tables *set, struct line_table *t, stru
                                  .size_max = table->tags[known].size_max,
                                  .characters_max =
                                      declared_characters_max(&table->tags[known].declared)};
+        tag.written = written_name_of(table_field(table, table_tag_index(table, known)));
     } else if (check_new_tag(set, t, name, e) != ERR_OK) {
         return e->code;
     }
@@ -81,6 +82,11 @@ static enum err_code check_tag(struct line_tables *set, const struct draft_tag *
                           (const char *)tag->name.data);
 }
 
+static bool has_added_suffix(const struct draft_tag *tag)
+{
+    return tag->written.size > 0 && tag->written.size < tag->name.size;
+}
+
 static enum err_code read_tag(struct line_tables *set, struct line_table *t,
                               struct line_tag written, size_t i, struct line_tag_list *tags,
                               struct err *e)
@@ -90,7 +96,7 @@ static enum err_code read_tag(struct line_tables *set, struct line_table *t,
     struct bytes value = line_tables_unescape(set, LINE_TAG, written.value);
     size_t written_size = name.size;
     size_t place = row_draft_find_tag(&t->draft, name, i);
-    if (place == SIZE_MAX) {
+    if (place == SIZE_MAX || has_added_suffix(&t->draft.tags[place])) {
         name = arena_copy(&set->arena, line_table_resolve(set, t, POINT_TAG, name));
         place = row_draft_find_tag(&t->draft, name, i);
     }
@@ -205,7 +211,7 @@ static bool take_byte(struct bytes *left, uint8_t byte)
     return true;
 }
 
-/* Finds the tag 'name' at *place or later. Returns NULL if it is not there, or if a NOT NULL tag
+/* Finds the tag 'name' at *place or later. Returns NULL if it is not there, if it is written under another name, or if a NOT NULL tag
  * would be skipped. */
 static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct bytes name,
                                            size_t *place)
@@ -213,7 +219,7 @@ static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct byt
     for (; *place < d->tag_count; (*place)++) {
         const struct draft_tag *tag = &d->tags[*place];
         if (bytes_equal(tag->name, name)) {
-            return tag;
+            return has_added_suffix(tag) ? NULL : tag;
         }
         if (tag->not_null) {
             break;

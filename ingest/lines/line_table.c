@@ -22,6 +22,7 @@ void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
     set->database = database;
     set->create = create;
     set->is_literal = false;
+    set->has_stored_names = false;
     line_limits_init(&set->limits, catalog, database, limits, text_size);
 }
 
@@ -177,6 +178,7 @@ struct line_column *line_table_column(struct line_tables *set, struct line_table
         column.characters_max = declared_characters_max(&table->columns[place].declared);
         column.not_null = table->columns[place].not_null;
         column.fresh = false;
+        column.written = written_name_of(table_field(table, table_column_index(place)));
     }
     k = arena_array(&set->arena, 1, sizeof *k);
     k->written = written;
@@ -207,34 +209,51 @@ static enum point_part holder_of(const void *table, struct bytes name)
                                                                                 : POINT_NOTHING;
 }
 
-/* Whether the tag 'name' is known to be written under that very name. */
-static bool is_own_name(const struct row_draft *d, struct bytes name)
+/* The size of the name under which the tag or column 'name' is written, or 0 if that is unknown. */
+static size_t written_size_of(const struct line_table *t, enum point_part part, struct bytes name)
 {
+    const struct row_draft *d = &t->draft;
     struct stored_index index;
     if (d->table != NULL && table_find_field(d->table, name, &index)) {
-        return written_name_of(table_field(d->table, index)).size == name.size;
+        return written_name_of(table_field(d->table, index)).size;
     }
-    return d->tags[row_draft_find_tag(d, name, 0)].written.size == name.size;
+    if (part == POINT_TAG) {
+        size_t place = row_draft_find_tag(d, name, 0);
+        return place != SIZE_MAX ? d->tags[place].written.size : 0;
+    }
+    const struct line_column *k = index_map_find(&t->columns, hash64(name), is_column_named, &name);
+    return k != NULL && (k->column->used || k->line == t->line) ? k->column->written.size : 0;
 }
 
-/* Like holder_of(), but a real tag such as "image_tag" is as unavailable as a column. */
-static enum point_part holder_for_suffix(const void *table, struct bytes name)
+/* A tag or field that needs a stored name. */
+struct claim {
+    const struct line_table *table;
+    enum point_part part;
+    size_t size;    /* of its written name */
+    bool is_stored; /* that name may be a stored one */
+};
+
+/* Like holder_of(), but a name that is recorded for another tag or field is unavailable too. */
+static enum point_part holder_for_claim(const void *self, struct bytes name)
 {
-    const struct line_table *t = table;
-    enum point_part holder = holder_of(t, name);
-    return holder == POINT_TAG && is_own_name(&t->draft, name) ? POINT_FIELD : holder;
+    const struct claim *c = self;
+    size_t size = written_size_of(c->table, c->part, name);
+    if (size == 0 || size == c->size || (c->is_stored && name.size == c->size)) {
+        return holder_of(c->table, name);
+    }
+    return c->part == POINT_TAG ? POINT_FIELD : POINT_TAG;
 }
 
 struct bytes line_table_resolve(struct line_tables *set, const struct line_table *t,
                                 enum point_part part, struct bytes name)
 {
-    if (holder_of(t, name) == part) {
+    const struct claim claim = {t, part, name.size, set->has_stored_names};
+    if (holder_for_claim(&claim, name) == part) {
         return name;
     }
     const struct table *table = t->draft.table;
     const char *stored = table != NULL ? written_name_find(table, part == POINT_TAG, name) : NULL;
-    const struct point_table names = {
-        .holder_of = part == POINT_TAG ? holder_for_suffix : holder_of, .self = t};
+    const struct point_table names = {.holder_of = holder_for_claim, .self = &claim};
     return stored != NULL ? bytes_str(stored)
                           : point_name_resolve(&names, part, name, &set->scratch);
 }

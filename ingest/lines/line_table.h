@@ -45,6 +45,7 @@ struct line_table {
     size_t usual_misses;   /* lines since the last one that matched 'usual' */
     int64_t unit_ns;       /* unit of the table's times */
     size_t not_null_count; /* columns that each row must have, besides the time */
+    uint64_t line;         /* the line whose field is being resolved */
 
     /* These fields belong to line_account.c. */
     uint64_t line_count;    /* accepted lines */
@@ -64,6 +65,8 @@ struct line_tables {
     struct bytes database;
     bool create;     /* tables, tags and columns that the catalog lacks may be added */
     bool is_literal; /* names and texts have no escapes (line_source.h) */
+    bool
+        has_stored_names; /* as in struct line_options; JSON has them too, as it may be an export */
     struct line_limits limits;
     struct arena arena;
     struct buf scratch;

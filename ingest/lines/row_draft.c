@@ -116,6 +116,7 @@ void row_draft_init(struct row_draft *d, struct arena *arena, struct bytes datab
                                     .characters_max = declared_characters_max(&t->declared),
                                     .primary = t->primary,
                                     .not_null = t->not_null};
+            tag.written = written_name_of(table_field(table, table_tag_index(table, i)));
             (void)row_draft_add_tag(d, &tag);
         }
     }

@@ -26,9 +26,9 @@ struct draft_column {
     uint32_t size_max;       /* maximum bytes of a STRING or BYTES value */
     uint32_t characters_max; /* 0: no limit in characters */
     bool not_null;
-    bool fresh;                  /* the column is not in the table yet */
-    bool used;                   /* some row had a value */
-    struct written_name written; /* of a fresh column */
+    bool fresh; /* the column is not in the table yet */
+    bool used;  /* some row had a value */
+    struct written_name written;
 
     /* Private to row_draft.c. These fields are valid only while 'request' is the draft's current
      * request. */
@@ -49,7 +49,7 @@ struct draft_tag {
     bool primary;
     bool not_null;
     bool fresh;
-    struct written_name written; /* of a fresh tag */
+    struct written_name written;
 };
 
 struct draft_value {

@@ -90,14 +90,26 @@ static enum point_part holder_of(const void *table, struct bytes name)
     return find_field(table, name, &index) ? holder_at(table, index) : POINT_NOTHING;
 }
 
+/* Whether 'v' is a tag or field of a line, and its target is recorded for one of another name. */
+static bool holds_other_field(const struct table *t, const struct sql_record *r,
+                              const struct sql_record_value *v, struct stored_index index)
+{
+    enum point_part part = v->type == SQL_RECORD_TAG ? POINT_TAG : POINT_FIELD;
+    if (!r->has_written_names || table_has_row_ids(t) || holder_at(t, index) != part) {
+        return false;
+    }
+    size_t size = written_name_of(table_field(t, index)).size;
+    return size > 0 && size != v->name.size;
+}
+
 /* The column or tag that takes a value. An ordinary table has no tags, and so needs no suffixes. */
-static bool find_target(const struct table *t, const struct sql_record_value *v,
-                        struct stored_index *index)
+static bool find_target(const struct table *t, const struct sql_record *r,
+                        const struct sql_record_value *v, struct stored_index *index)
 {
     enum point_part part = v->type == SQL_RECORD_TAG ? POINT_TAG : POINT_FIELD;
     bool is_found = find_field(t, v->name, index);
     if (!sql_record_is_tag_or_field(v->type) || table_has_row_ids(t) ||
-        (is_found && holder_at(t, *index) == part)) {
+        (is_found && holder_at(t, *index) == part && !holds_other_field(t, r, v, *index))) {
         return is_found;
     }
     const char *stored = written_name_find(t, part == POINT_TAG, v->name);
@@ -141,10 +153,19 @@ static bool place_value(struct record_table *t, struct record_entry *entry,
 {
     struct sql_context *c = t->x->context;
     struct stored_index index;
-    if (!find_target(t->table, v, &index)) {
+    if (!find_target(t->table, entry->record, v, &index)) {
         return sql_fail(c, SQLSTATE_UNDEFINED_COLUMN,
                         "no column \"%.*s\" in table \"%.100s\": add it with ALTER TABLE",
                         line_table_shown(v->name), (const char *)v->name.data, t->table->name);
+    }
+    if (holds_other_field(t->table, entry->record, v, index)) {
+        struct table_field f = table_field(t->table, index);
+        const char *kind = f.is_tag ? "tag" : "field";
+        return sql_fail(
+            c, SQLSTATE_UNDEFINED_COLUMN,
+            "\"%s\" holds another %s: add the %s \"%s_%s\" with the comment 'written as %.*s'",
+            f.name, kind, f.is_tag ? "primary tag" : "column", f.name, kind,
+            line_table_shown(v->name), (const char *)v->name.data);
     }
     struct cell *cell = &t->cells[index.in_storage];
     if (cell->entry == entry && !repeats_field(cell->value, v)) {

@@ -56,7 +56,8 @@ struct sql_record {
     const struct sql_record_value *values;
     size_t value_count;
     bool has_time;
-    int64_t time; /* since 1970, in sql_records.unit_ns */
+    bool has_written_names; /* its values avoid columns and tags recorded for other names */
+    int64_t time;           /* since 1970, in sql_records.unit_ns */
     struct write_doubts doubts;
 };
 

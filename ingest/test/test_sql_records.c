@@ -61,7 +61,12 @@ TEST(sql_records, a_limit_of_series_refuses_a_record_but_a_full_node_fails_the_b
     for (size_t i = 0; i < SQL_COUNT(devices); i++) {
         values[i] = (struct sql_record_value){
             .name = bytes_str("device"), .type = SQL_RECORD_TAG, .text = bytes_str(devices[i])};
-        items[i] = (struct sql_record){i, bytes_str("r"), &values[i], 1, true, (int64_t)i, {0}};
+        items[i] = (struct sql_record){.position = i,
+                                       .table = bytes_str("r"),
+                                       .values = &values[i],
+                                       .value_count = 1,
+                                       .has_time = true,
+                                       .time = (int64_t)i};
     }
     const struct series_limits limits = {.count_max = 1, .size_max = UINT32_MAX};
     static const enum err_code outcomes[] = {ERR_NO_SPACE, ERR_FULL, ERR_OK};

@@ -561,6 +561,7 @@ static enum ingest_state insert_records(struct ingest *in)
                                          .database = in->options.database,
                                          .unit_ns = in->options.unit_ns,
                                          .guesses_unit = in->options.guesses_unit,
+                                         .has_stored_names = in->options.has_stored_names,
                                          .now_ns = in->options.now_ns,
                                          .catalog = in->catalog,
                                          .series_limits = &in->options.series_limits,

@@ -98,8 +98,9 @@ struct ingest_request {
     unsigned group_shift;
     /* Mask of write_reason_bit(): every stored record is counted as doubtful for these reasons. */
     uint32_t doubts;
-    bool guesses_unit;    /* as in struct line_options */
-    bool refuses_partial; /* a refused line fails the request before any line is stored */
+    bool guesses_unit;     /* as in struct line_options */
+    bool has_stored_names; /* likewise */
+    bool refuses_partial;  /* a refused line fails the request before any line is stored */
     bool is_gated;
     bool needs_session; /* call parse() even if no span of the text is left for it */
 };

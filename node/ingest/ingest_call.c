@@ -100,6 +100,7 @@ void ingest_start(struct service *s, const struct ingest_request *request)
     in->options = (struct line_options){.database = request->database,
                                         .unit_ns = request->unit_ns,
                                         .guesses_unit = request->guesses_unit,
+                                        .has_stored_names = request->has_stored_names,
                                         .now_ns = request->now_ns,
                                         .source = request->source,
                                         .refused = note_refusal,

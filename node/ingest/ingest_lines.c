@@ -412,6 +412,9 @@ static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *c
         grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
         return;
     }
+    /* "tidemark influx copy" adds the suffixes itself. In release 0.5.0, nothing else tells its
+     * requests from those of an import. */
+    request.has_stored_names = precision.size == 0 && request.now_ns == 0;
     if (make_request(s, precision, &request, &e) != ERR_OK) {
         grpc_call_fail(grpc, &e);
         return;

@@ -20,8 +20,9 @@ struct ingest_records_options {
     struct actor actor;
     struct sql_endpoint client;
     struct bytes database;
-    bool guesses_unit; /* as in struct line_options */
-    int64_t unit_ns;   /* for unit_ns, now_ns and series_limits, see struct sql_records */
+    bool guesses_unit;     /* as in struct line_options */
+    bool has_stored_names; /* likewise */
+    int64_t unit_ns;       /* for unit_ns, now_ns and series_limits, see struct sql_records */
     int64_t now_ns;
     const struct series_limits *series_limits;
     /* Includes every change that was acknowledged before the request. */

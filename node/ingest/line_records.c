@@ -87,12 +87,14 @@ static bool parse_line(struct ingest_records *r, struct parsed_line *p, struct l
         return true;
     }
     int64_t time = r->options.guesses_unit ? line_value_guess_ns(reader->time) : reader->time;
-    return ingest_records_add(r, &(struct sql_record){.position = reader->number,
-                                                      .table = table,
-                                                      .values = p->values,
-                                                      .value_count = p->count,
-                                                      .has_time = reader->has_time,
-                                                      .time = time});
+    return ingest_records_add(
+        r, &(struct sql_record){.position = reader->number,
+                                .table = table,
+                                .values = p->values,
+                                .has_written_names = !r->options.has_stored_names,
+                                .value_count = p->count,
+                                .has_time = reader->has_time,
+                                .time = time});
 }
 
 void line_records_parse(struct ingest_records *r, struct bytes text, const struct line_span *spans,

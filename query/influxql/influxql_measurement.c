@@ -129,6 +129,21 @@ static enum influxql_type field_type(enum sql_type type)
     return type == SQL_BOOL ? INFLUXQL_BOOLEAN : INFLUXQL_STRING;
 }
 
+/* Whether the time, or a column of the same kind, is shown under its stored name 'name'. */
+static bool is_taken(const struct table *t, bool is_tag, struct bytes name)
+{
+    struct stored_index other;
+    while (table_find_field(t, name, &other) &&
+           (other.in_storage == 0 || table_field(t, other).is_tag == is_tag)) {
+        size_t size = written_name_of(table_field(t, other)).size;
+        if (size == 0 || size == name.size) {
+            return true;
+        }
+        name.size = size; /* that column is shown under this name, unless it is taken too */
+    }
+    return bytes_equal(name, bytes_str("time"));
+}
+
 /* Returns a column's name as the client wrote it, without the suffix that line protocol ingest adds
  * when names clash. If the catalog does not record the name, a clash implies it. */
 static const char *written_name(struct sql_arena *a, const struct table *t, struct table_field f)
@@ -139,11 +154,7 @@ static const char *written_name(struct sql_arena *a, const struct table *t, stru
     }
     struct bytes written = bytes_of(f.name, written_name_of(f).size);
     if (written.size > 0) {
-        struct stored_index other;
-        bool is_taken = table_find_field(t, written, &other) &&
-                        (other.in_storage == 0 || table_field(t, other).is_tag == f.is_tag);
-        return is_taken || bytes_equal(written, bytes_str("time")) ? f.name
-                                                                   : sql_string(a, written);
+        return is_taken(t, f.is_tag, written) ? f.name : sql_string(a, written);
     }
     size_t place = f.is_tag ? table_find_column(t, stem, 0) : table_find_tag(t, stem, 0);
     return place != SIZE_MAX && !(f.is_tag && place == 0) ? sql_string(a, stem) : f.name;
