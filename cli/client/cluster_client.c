@@ -245,6 +245,11 @@ void cluster_start(struct cluster *c, size_t endpoint, const struct cluster_requ
                                                    .deadline_ms = cluster_now_ms(c) + timeout_ms});
 }
 
+uint64_t cluster_timeout_ms(const struct cluster *c)
+{
+    return c->timeout_ms;
+}
+
 void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms)
 {
     if (timeout_ms < c->timeout_ms) {

@@ -139,6 +139,7 @@ void cluster_insist(struct cluster *c, size_t endpoint, bool insists);
 void cluster_probe(struct cluster *c, size_t endpoint);
 struct grpc_blocking *cluster_loop(struct cluster *c);
 uint64_t cluster_now_ms(struct cluster *c);
+uint64_t cluster_timeout_ms(const struct cluster *c);
 /* Lowers the timeout of later calls to at most 'timeout_ms'. */
 void cluster_limit_timeout(struct cluster *c, uint64_t timeout_ms);
 void cluster_wait(struct cluster *c, uint64_t ms); /* runs the event loop while it waits */

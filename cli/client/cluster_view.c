@@ -11,7 +11,7 @@
 
 static const char status_path[] = "/tidemark.v1.Admin/ClusterStatus";
 
-static bool is_active_member(const Tidemark__V1__NodeStatusResponse *n)
+bool cluster_view_is_active(const Tidemark__V1__NodeStatusResponse *n)
 {
     return n->role == TIDEMARK__V1__ROLE__ROLE_LEADER ||
            n->role == TIDEMARK__V1__ROLE__ROLE_STANDALONE ||
@@ -21,7 +21,7 @@ static bool is_active_member(const Tidemark__V1__NodeStatusResponse *n)
 /* The first node in a response is the node that sent it. */
 static bool is_from_active_member(const Tidemark__V1__ClusterStatusResponse *r)
 {
-    return r->n_nodes > 0 && is_active_member(r->nodes[0]);
+    return r->n_nodes > 0 && cluster_view_is_active(r->nodes[0]);
 }
 
 static int compare_nodes(const void *left, const void *right)
@@ -131,7 +131,7 @@ struct cluster_view_choice cluster_view_prefer_member(struct cluster *c)
         if (n == NULL) {
             continue;
         }
-        bool active = is_active_member(n);
+        bool active = cluster_view_is_active(n);
         uint64_t cluster_id = n->cluster_id;
         if (n->role == TIDEMARK__V1__ROLE__ROLE_FENCED) {
             fenced = endpoints->addresses[i];

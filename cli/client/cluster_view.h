@@ -34,6 +34,8 @@ MUST_CHECK enum err_code cluster_view_ask(struct cli *cli,
                                           Tidemark__V1__ClusterStatusResponse **out, struct err *e);
 /* Returns the status of one endpoint, which the caller owns, or NULL if it gives none. */
 Tidemark__V1__NodeStatusResponse *cluster_view_ask_node(struct cluster *c, size_t endpoint);
+/* Whether the node leads or follows a leader. */
+bool cluster_view_is_active(const Tidemark__V1__NodeStatusResponse *n);
 
 /* All zeros if the user gave only one endpoint. */
 struct cluster_view_choice {

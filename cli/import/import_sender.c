@@ -8,7 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/text/quote.h"
-#include "cli/client/cluster_view.h"
+#include "cli/import/import_identity.h"
 #include "cli/import/import_window.h"
 #include "cli/import/json_flags.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -51,8 +51,8 @@ struct import_sender {
     struct err last;       /* why the last failed attempt failed */
     uint64_t last_kept_ms; /* until this time, a connection failure does not overwrite 'last' */
     size_t endpoint_last;  /* gave the last acknowledgement */
-    bool wants_cluster_id; /* endpoint_last is to be asked for it */
-    uint64_t cluster_id;   /* of the cluster that acknowledged the first rows; 0: unknown */
+    bool has_identity;
+    struct import_identity identity; /* of the cluster before the first request */
 };
 
 /* Opens a write session. The same request closes the previous session, if any. */
@@ -274,7 +274,6 @@ static void end_attempt(struct batch *b, struct window_end end)
         }
         s->progress_ms = now;
         s->endpoint_last = b->endpoint;
-        s->wants_cluster_id = s->cluster_id == 0;
         free_batch(b);
     }
 }
@@ -376,39 +375,9 @@ static enum err_code call_and_wait(struct import_sender *s, struct batch *b, str
     return ERR_OK;
 }
 
-/* --- the cluster's identity --- */
-
-static void learn_cluster_id(struct import_sender *s)
-{
-    if (!s->wants_cluster_id) {
-        return;
-    }
-    Tidemark__V1__NodeStatusResponse *n =
-        cluster_view_ask_node(s->options.cluster, s->endpoint_last);
-    s->wants_cluster_id = false;
-    if (n != NULL) {
-        s->cluster_id = n->cluster_id;
-        tidemark__v1__node_status_response__free_unpacked(n, NULL);
-    }
-}
-
 enum err_code import_sender_confirm(struct import_sender *s, struct err *e)
 {
-    Tidemark__V1__NodeStatusResponse *n =
-        s->cluster_id == 0 ? NULL : cluster_view_ask_node(s->options.cluster, s->endpoint_last);
-    if (n == NULL) {
-        return ERR_OK;
-    }
-    bool is_replaced = n->role == TIDEMARK__V1__ROLE__ROLE_FENCED ||
-                       (n->cluster_id != 0 && n->cluster_id != s->cluster_id);
-    tidemark__v1__node_status_response__free_unpacked(n, NULL);
-    if (!is_replaced) {
-        return ERR_OK;
-    }
-    return err_set(e, ERR_UNKNOWN_OUTCOME,
-                   "acknowledged rows may be missing, because another cluster has replaced cluster "
-                   "%016" PRIx64 " during the import; check the tables, and import what they lack",
-                   s->cluster_id);
+    return import_identity_confirm(s->options.cluster, &s->identity, s->endpoint_last, e);
 }
 
 /* --- the loop --- */
@@ -431,6 +400,11 @@ static enum err_code check_state(struct import_sender *s, struct err *e)
 enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms, struct err *e)
 {
     enum err_code code = check_state(s, e);
+    if (code == ERR_OK && !s->has_identity && s->window.count > 0) {
+        code = import_identity_learn(s->options.cluster, &s->identity, e);
+        s->has_identity = code == ERR_OK;
+        s->progress_ms = cluster_now_ms(s->options.cluster);
+    }
     if (code == ERR_OK && s->window.state == WINDOW_SESSION_NEEDED) {
         code = open_session(s, e);
         import_window_renewed(&s->window);
@@ -442,7 +416,6 @@ enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms, struc
         if (b == NULL) {
             uint64_t wait = wake - now < wait_ms ? wake - now : wait_ms;
             grpc_blocking_step(cluster_loop(s->options.cluster), (unsigned)wait);
-            learn_cluster_id(s);
             return check_state(s, e);
         }
         if (b->state.attempts == 1) {

@@ -58,9 +58,7 @@ void import_sender_add(struct import_sender *s, const struct import_part *part);
  * outcome, or an acknowledgement timeout. */
 MUST_CHECK enum err_code import_sender_run(struct import_sender *s, uint64_t wait_ms,
                                            struct err *e);
-/* Returns ERR_UNKNOWN_OUTCOME if the node that acknowledged the last rows is fenced, or is not in
- * the cluster that acknowledged the first ones, as after a recovery. If that node does not respond,
- * its acknowledgements stand. */
+/* Returns ERR_UNKNOWN_OUTCOME if a recovery may have lost acknowledged rows (import_identity.h). */
 MUST_CHECK enum err_code import_sender_confirm(struct import_sender *s, struct err *e);
 
 #endif

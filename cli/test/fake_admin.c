@@ -299,6 +299,7 @@ void fake_node_status(struct server *s, struct grpc_call *call, struct bytes mes
     (void)message;
     struct status status;
     fill_status(s, &status);
+    status.node.cluster_id = 0xc1;
     if (s->role == TIDEMARK__V1__ROLE__ROLE_CANDIDATE) {
         status.node.message = (char *)(uintptr_t)"1 of 3 voters connected";
     }

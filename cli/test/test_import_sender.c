@@ -315,6 +315,25 @@ TEST(import_sender, reports_a_live_node_before_a_dead_one)
     end(&f);
 }
 
+TEST(import_sender, no_row_is_sent_before_the_cluster_is_known)
+{
+    struct fixture f;
+    begin(&f, 1, false);
+    fake_rule(f.fake, (struct fake_rule){.method = "NodeStatus",
+                                         .server = FAKE_ANY,
+                                         .from = 1,
+                                         .count = 1000,
+                                         .action = FAKE_FAIL,
+                                         .status = GRPC_UNAVAILABLE,
+                                         .message = "busy"});
+    start(&f, 5000);
+    cluster_limit_timeout(f.cluster, 300);
+    EXPECT(send(&f, 1) != ERR_OK);
+    fake_stop(f.fake);
+    EXPECT_UINT(fake_row_count(f.fake), 0);
+    end(&f);
+}
+
 TEST(import_sender, without_a_server_there_is_no_session)
 {
     struct fake *fake = fake_open(1, false);
