@@ -40,6 +40,8 @@ static void print_losses(FILE *out, const Tidemark__V1__RecoverResponse *seed,
                   "May be lost:\n"
                   "  Every change after %s (entry %" PRIu64 ").\n"
                   "    That includes deletes, erasures and revoked privileges.\n"
+                  "    Each sequence skips a tenth of its remaining values, at most a million.\n"
+                  "    If the lost nodes have issued more since then, ids repeat.\n"
                   "  The kept checkpoints, from which RESTORE undoes earlier mistakes.\n",
                   commit_text(seed, text), seed->last_index);
     if (wish->undoes) {

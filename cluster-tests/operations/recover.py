@@ -223,6 +223,36 @@ class Small(Case):
                 self.assertEqual(process.returncode, 1, errors)
                 self.assertRegex(errors, "another cluster has replaced|no longer has this import")
 
+    def test_restore_refuses_a_table_whose_ids_both_clusters_have_issued(self):
+        c = self.start(secured=False)
+        c.psql("CREATE TABLE small (id smallserial PRIMARY KEY, note text);"
+               "CREATE TABLE tiny (id serial PRIMARY KEY, note text);"
+               "ALTER SEQUENCE tiny_id_seq MAXVALUE 500")
+
+        def fill(note, count, node):
+            for table in "orders", "small", "tiny":
+                c.psql(f"INSERT INTO {table} (note) SELECT '{note}'"
+                       f" FROM generate_series(1, {count})", node)
+
+        fill("shared", 1, 0)
+        self.checkpoint()
+        self.kill([0])
+        fill("last", 100, 1)
+        self.kill([1, 2])
+        c.start(0)
+        plan = self.recover([0], [1, 2]).stderr
+        fill("new", 1, 0)
+        c.psql("UPDATE orders SET note = 'edited'; UPDATE small SET note = 'edited'", 0)
+        self.await_fence([1, 2])
+        with self.assertRaisesRegex(Failure, '55000.*"tiny" would be lost'):
+            self.fetch_last_rows([1, 2], 0)
+        for table, count in ("orders", "102"), ("small", "102"), ("tiny", "2"):
+            self.assertEqual(c.psql(f"SELECT count(*) FROM {table}", 0), count)
+        c.psql(f"RESTORE TABLE tiny AS old FROM BACKUP '{self.folder}/fenced-2'", 0)
+        self.assertEqual(c.psql("SELECT count(*) FROM old", 0), "101")
+        self.assertIn("ids repeat", plan)
+        self.assertTrue(c.log_lines(0, 0, "sequence-short.*tiny_id_seq"))
+
 
 class Troubles(Case):
     def test_voters_that_came_back_empty_join_without_a_login(self):

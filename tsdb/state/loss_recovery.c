@@ -3,6 +3,8 @@
  * has materialized views recomputed. */
 #include "tsdb/state/loss_recovery.h"
 
+#include <inttypes.h>
+
 #include "base/check.h"
 #include "proto/cluster_version.h"
 #include "proto/table_steps.h"
@@ -82,16 +84,28 @@ void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w)
     }
 }
 
+uint64_t loss_recovery_leap_count(const struct table *sequence, struct counter counter)
+{
+    enum { SHARE = 10 };
+    int64_t first = 0;
+    return counter_draw(&counter, sequence, (uint64_t)SHARE * LOSS_RECOVERY_LEAP_MAX, &first) /
+           SHARE;
+}
+
 static void leap_sequence(struct tsdb *db, const struct table *t)
 {
-    enum { SHARE = 1000, VALUES_MAX = 1000000 };
     struct counter counter = counters_get(db->versions.current->counters, t);
-    struct counter trial = counter;
+    uint64_t count = loss_recovery_leap_count(t, counter);
     int64_t first = 0;
-    uint64_t count = counter_draw(&trial, t, (uint64_t)SHARE * VALUES_MAX, &first) / SHARE;
     if (count > 0) {
         (void)counter_draw(&counter, t, count, &first);
         db_put_counter(db, t->id, counter);
+    }
+    if (count < LOSS_RECOVERY_LEAP_MAX) {
+        log_warn(db->log, "tsdb", "sequence-short",
+                 "database=\"%s\" sequence=\"%s\" skipped=%" PRIu64 " last_value=%" PRId64
+                 " reason=\"ids repeat if the lost nodes went beyond this value\"",
+                 t->database, t->name, count, counter.value);
     }
 }
 

@@ -10,6 +10,7 @@
 #ifndef TIDEMARK_TSDB_LOSS_RECOVERY_H
 #define TIDEMARK_TSDB_LOSS_RECOVERY_H
 
+#include "tsdb/catalog/counters.h"
 #include "tsdb/tsdb.h"
 
 struct write_batch;
@@ -18,6 +19,10 @@ struct write_batch;
  * batch. */
 void loss_recovery_raise_sequences(struct tsdb *db, const struct write_batch *w);
 
+enum { LOSS_RECOVERY_LEAP_MAX = 1000000 };
+
+/* The number of values that one leap skips from 'counter'. */
+uint64_t loss_recovery_leap_count(const struct table *sequence, struct counter counter);
 /* Advances every sequence past the values that a replaced cluster may have issued (rule S9). This is
  * in no log, so a checkpoint must follow before the state is used. */
 void loss_recovery_leap_sequences(struct tsdb *db, uint32_t leap_count);

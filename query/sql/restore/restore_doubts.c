@@ -14,6 +14,7 @@
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
 #include "tsdb/rollup/rollup_copy.h"
+#include "tsdb/state/loss_recovery.h"
 
 enum { MARK_SHIFT = 24 };
 
@@ -356,6 +357,56 @@ static void check_missing_rows(struct restorer *r, const struct field_map *map,
     }
 }
 
+/* --- ids that two clusters have issued --- */
+
+static bool is_in_key(const struct table *t, struct table_field f)
+{
+    bool is = f.is_key && table_traits(t)->replaces_duplicates;
+    for (size_t i = 0; i < t->declared.constraint_count; i++) {
+        const struct constraint *k = &t->declared.constraints[i];
+        is |= constraint_is_unique(k) && constraint_lists(k, f.name);
+    }
+    return is;
+}
+
+/* Whether the source may have issued more values than a recovery has skipped (rule S9). The start of
+ * the leap is not recorded. A source that has passed a full leap shows that by its many rows. */
+static bool may_have_passed_leap(const struct restorer *r, const struct table *sequence,
+                                 uint64_t missing_count)
+{
+    const struct sequence_options *s = &sequence->declared.sequence;
+    struct counter counter = sql_sequence_get(NULL, r->source.view, sequence);
+    uint64_t leap_count = loss_recovery_leap_count(sequence, counter);
+    double issued_count = 1 + (((double)counter.value - (double)s->start) / (double)s->increment);
+    return leap_count < LOSS_RECOVERY_LEAP_MAX ? s->cycles || issued_count > (double)leap_count
+                                               : missing_count >= leap_count / 2;
+}
+
+/* An old row whose id was issued again would pass for an earlier version of the live row. */
+static bool check_repeated_ids(const struct restorer *r, const struct field_map *map,
+                               const struct restore_item *trial)
+{
+    uint64_t count = trial->counts.differing + trial->counts.displaced;
+    if (count == 0 || !is_inherited(map) || precedes_traces(r)) {
+        return true;
+    }
+    for (struct stored_index i = {0}; i.in_storage < table_field_count(map->old); i.in_storage++) {
+        struct table_field f = table_field(map->old, i);
+        uint64_t id = f.declared->sequence_id;
+        const struct table *sequence = id != 0 ? catalog_relation(r->source.catalog, id) : NULL;
+        if (sequence != NULL && is_in_key(map->old, f) &&
+            may_have_passed_leap(r, sequence, trial->restored_count)) {
+            sql_fail(r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                     "up to %" PRIu64 " old rows of \"%s\" would be lost, because both clusters "
+                     "may have drawn their ids from \"%s\"",
+                     count, trial->name, sequence->name);
+            sql_hint(r->x->context, RESTORE_HINT_AS);
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Compares the rows only if the result can be a refusal, a warning or a mark. */
 void restore_check_rows(struct restorer *r, struct restore_item *item, const struct field_map *map,
                         const struct table *before)
@@ -373,7 +424,7 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
                     emptied != NULL || map->is_stricter || item->merge_mark != 0;
     struct restore_item trial = *item;
     if ((compares && !restore_rows(&r->source, &trial, item->old, INT64_MAX)) ||
-        !check_witnesses(r, map, before, &trial.counts)) {
+        !check_witnesses(r, map, before, &trial.counts) || !check_repeated_ids(r, map, &trial)) {
         return;
     }
     if (emptied != NULL && trial.counts.present > 0) {
