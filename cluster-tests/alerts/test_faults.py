@@ -295,6 +295,31 @@ class Clocks(AlertCase):
         self.await_runs(6)
         self.assertEqual(self.shown("SHOW ALERTS", name="long")["state"], "pending")
 
+    def test_rules_run_although_the_node_keeps_restarting(self):
+        def is_sent_within(seconds):
+            end = time.time() + seconds
+            self.wait("the next outage",
+                      lambda: self.chat.alerts("late") or time.time() > end)
+            return self.chat.alerts("late")
+
+        self.start(nodes=ClockCluster(PROGRAMS, 1), speed=1)
+        self.sql("CREATE RULES f (GROUP g EVERY 100ms (RECORD r OFFSET 0 AS PROMQL 'time()', "
+                 f"ALERT late OFFSET 0 NOTIFY chat AS PROMQL 'r > {time.time() + 170}', "
+                 "ALERT first NOTIFY chat AS PROMQL '1'))")
+        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}")
+        self.message("first")
+        for count in range(1, 10):
+            self.restart(f"+{3 * count}m")
+            if is_sent_within(count * count / 4):
+                break
+        self.assertTrue(self.chat.alerts("late"))
+        self.assertGreater(count, 2)
+        self.restart(f"+{3 * count + 3}m")
+        self.put("a", 90)
+        begin = time.time()
+        self.message("hot")
+        self.assertLess(time.time(), begin + 100)  # a wait would take two minutes
+
     def test_a_series_that_vanishes_between_two_leaders_gets_a_stale_marker(self):
         self.start(nodes=ClockCluster(PROGRAMS, 1))
         self.sql("CREATE RULES f (GROUP g EVERY 100ms (RECORD r OFFSET 0 "

@@ -83,6 +83,8 @@ static void follow_role(struct alerting *a)
     if (!is_stopping(a)) {
         watch_outages(a, &status);
         watch_disks(a, &status);
+        outage_watch_note_rules(&a->outages, a->rules.count > 0,
+                                scheduler_is_any_behind(&a->rules.scheduler), a->monotonic_ms);
     }
 }
 

@@ -14,18 +14,12 @@ static int64_t greatest(int64_t a, int64_t b)
     return a > b ? a : b;
 }
 
-/* Outages that follow each other end the wait after twice its limit, so that the rules of a cluster
- * whose leader keeps changing still run. */
 static void extend_wait(struct outage_watch *w, int64_t end_ms, int64_t length_ms)
 {
     CHECK(w->speed > 0);
     int64_t wait_max_ms = OUTAGE_WAIT_MS_MAX / w->speed;
     int64_t wait_ms = least(greatest(length_ms, 0) + (OUTAGE_MARGIN_MS / w->speed), wait_max_ms);
-    if (end_ms >= w->resume_ms || length_ms >= wait_max_ms) {
-        w->waiting_ms = greatest(w->waiting_ms, end_ms);
-    }
-    w->resume_ms =
-        greatest(w->resume_ms, least(end_ms + wait_ms, w->waiting_ms + (2 * wait_max_ms)));
+    w->resume_ms = greatest(w->resume_ms, end_ms + wait_ms);
 }
 
 void outage_watch_note_commit(struct outage_watch *w, int64_t wall_ms)
@@ -71,6 +65,38 @@ void outage_watch_note_takeover(struct outage_watch *w, int64_t beat_wall_ms, in
     }
     /* An overdue beat also shows that the last leader was itself still waiting. */
     extend_wait(w, now_ms, wall_ms - beat_wall_ms - OUTAGE_BEAT_MS);
+}
+
+void outage_watch_begin_wait(struct outage_watch *w, int64_t now_ms, int64_t wall_ms)
+{
+    struct outage_streak *s = &w->streak;
+    int64_t gap_ms = greatest(wall_ms - s->last_wall_ms, 0);
+    if (s->last_wall_ms == 0 || gap_ms > OUTAGE_STREAK_GAP_MS_MAX) {
+        s->silence_ms = 0;
+    } else {
+        /* With this limit, the second outage of a streak still gets its full wait. */
+        s->silence_ms += least(gap_ms, OUTAGE_WAIT_MS_MAX / w->speed);
+    }
+    s->last_wall_ms = wall_ms;
+    w->behind_ms = now_ms;
+    w->resume_ms = least(w->resume_ms, now_ms + (OUTAGE_SILENCE_MS_MAX / w->speed) - s->silence_ms);
+}
+
+void outage_watch_note_rules(struct outage_watch *w, bool has_rules, bool is_behind, int64_t now_ms)
+{
+    /* A wait that the streak has cut short does not show that the outages have ended. */
+    bool may_be_cut = w->streak.silence_ms > OUTAGE_WAIT_MS_MAX / w->speed;
+    int64_t calm_ms = has_rules && !may_be_cut ? OUTAGE_MARGIN_MS : OUTAGE_WAIT_MS_MAX;
+    if (is_behind) {
+        w->behind_ms = now_ms;
+    } else if (now_ms - w->behind_ms >= calm_ms / w->speed) {
+        w->streak = (struct outage_streak){0};
+    }
+}
+
+bool outage_watch_is_overdue(const struct outage_watch *w)
+{
+    return w->streak.silence_ms >= OUTAGE_SILENCE_MS_MAX / w->speed;
 }
 
 int64_t outage_watch_wait_ms(const struct outage_watch *w, int64_t now_ms)

@@ -34,8 +34,14 @@ struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id)
 
 void rule_states_wait(struct alerting *a, int64_t since_ms, int64_t outage_ms)
 {
+    if (a->rules.count > 0) {
+        outage_watch_begin_wait(&a->outages, a->monotonic_ms, a->now_ms);
+    }
     scheduler_wait(&a->rules.scheduler, since_ms < a->now_ms ? since_ms : a->now_ms,
                    a->now_ms + outage_watch_wait_ms(&a->outages, a->monotonic_ms));
+    if (outage_watch_is_overdue(&a->outages)) {
+        scheduler_hurry(&a->rules.scheduler, a->now_ms + OUTAGE_OVERDUE_STEP_MS);
+    }
     if (outage_ms > LONG_OUTAGE_MS) {
         alert_ledger_restart(&a->rules.ledger, a->now_ms);
     }

@@ -6,6 +6,7 @@
 #include "base/text/quote.h"
 #include "node/alerts/alerting_parts.h"
 #include "node/sql/sql_server.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog.h"
 
 enum { POLL_MS = 500, FAILURES_BEFORE_SENDING = 3 };
@@ -16,7 +17,8 @@ enum { RECORDING_BEAT_MS = 5 * 1000 };
 /* What one task is given, and what it finds. */
 struct round {
     uint64_t generation, freeze_count;
-    bool loads, commits;
+    bool loads, commits, commits_streak;
+    struct outage_streak streak; /* to commit, or as loaded */
     int64_t beat_ms;
     struct alert_batch batch; /* only the loop uses it */
     struct buf changes;
@@ -43,6 +45,7 @@ struct rule_sync {
     uint64_t applied_index;       /* at the start of the last round */
     bool has_beat;                /* the stored mark says that rules run */
     int64_t poll_ms, beat_due_ms; /* monotonic */
+    int64_t streak_wall_ms;       /* identifies the stored streak */
     unsigned failure_count;
 };
 
@@ -71,6 +74,9 @@ static void commit_alerts(struct rule_sync *s)
     if (may_commit) {
         rule_store_put_alerts(&store, buf_bytes(&r->changes),
                               (struct rule_store_mark){.owner = s->owner, .beat_ms = r->beat_ms});
+        if (r->commits_streak) {
+            rule_store_put_streak(&store, r->streak);
+        }
         rule_store_commit(&store);
     }
     r->is_committed = close_store(r, &store) && may_commit;
@@ -111,6 +117,7 @@ static void run_task(struct sql_task *t)
     }
     if (r->loads) {
         rule_store_read_alerts(&store, &r->alerts);
+        r->streak = rule_store_read_streak(&store);
     }
     r->is_read = close_store(r, &store);
 }
@@ -135,6 +142,12 @@ static void clear_round(struct round *r)
     *r = (struct round){0};
 }
 
+static bool stores_streaks(const struct alerting *a)
+{
+    const struct tsdb *db = member_tsdb(a->service->member);
+    return db != NULL && tsdb_cluster_version(db) >= CLUSTER_VERSION_6;
+}
+
 static void take_reads(struct rule_sync *s)
 {
     struct alerting *a = s->alerting;
@@ -157,6 +170,8 @@ static void take_reads(struct rule_sync *s)
         s->loaded_serial = mark.serial;
         s->owner = io_entropy_u64(a->service->io) >> 1 | 1;
         rule_states_load_alerts(a, buf_bytes(&r->alerts));
+        s->streak_wall_ms = r->streak.last_wall_ms;
+        a->outages.streak = stores_streaks(a) ? r->streak : a->outages.streak;
     }
     if (r->loads && s->has_beat) {
         outage_watch_note_takeover(&a->outages, mark.beat_ms, a->monotonic_ms, a->now_ms);
@@ -197,6 +212,7 @@ static void take_result(struct rule_sync *s)
     }
     if (r->is_committed) {
         s->beat_due_ms = a->monotonic_ms + OUTAGE_BEAT_MS;
+        s->streak_wall_ms = r->commits_streak ? r->streak.last_wall_ms : s->streak_wall_ms;
     } else {
         alert_ledger_return_changes(&a->rules.ledger, &r->batch);
     }
@@ -221,17 +237,27 @@ static bool find_orphans(struct rule_sync *s)
     return exists;
 }
 
+static int64_t beat_interval_ms(const struct alerting *a)
+{
+    if (outage_watch_is_overdue(&a->outages)) {
+        return OUTAGE_OVERDUE_STEP_MS;
+    }
+    return a->rules.has_recorded ? RECORDING_BEAT_MS : OUTAGE_BEAT_MS;
+}
+
 static void start_if_due(struct rule_sync *s)
 {
     struct alerting *a = s->alerting;
     struct round *r = &s->round;
     uint64_t index = member_applied_index(a->service->member);
     bool runs_rules = a->rules.count > 0;
-    int64_t advance_ms = a->rules.has_recorded ? OUTAGE_BEAT_MS - RECORDING_BEAT_MS : 0;
+    int64_t advance_ms = OUTAGE_BEAT_MS - beat_interval_ms(a);
     bool beats =
         runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms - advance_ms);
     beats &= !a->outages.is_blocked; /* the reserve of a full disk is for alerts */
-    bool commits = a->rules.is_loaded && (beats || !TAILQ_EMPTY(&a->rules.ledger.changes));
+    bool has_new_streak = a->outages.streak.last_wall_ms != s->streak_wall_ms && stores_streaks(a);
+    bool commits =
+        a->rules.is_loaded && (beats || has_new_streak || !TAILQ_EMPTY(&a->rules.ledger.changes));
     bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0 ||
                  a->rules.freeze_count != a->rules.checked_freeze_count;
     bool is_due = (commits && s->failure_count == 0) || (polls && a->monotonic_ms >= s->poll_ms);
@@ -244,6 +270,8 @@ static void start_if_due(struct rule_sync *s)
     r->freeze_count = a->rules.freeze_count;
     r->loads = !a->rules.is_loaded;
     r->commits = commits;
+    r->commits_streak = has_new_streak;
+    r->streak = a->outages.streak;
     a->rules.has_recorded &= !commits;
     int64_t blocked_ms = a->outages.is_blocked ? a->monotonic_ms - a->outages.blocked_ms : 0;
     r->beat_ms =

@@ -152,6 +152,23 @@ void scheduler_wait(struct scheduler *s, int64_t since_ms, int64_t resume_ms)
     }
 }
 
+void scheduler_hurry(struct scheduler *s, int64_t deadline_ms)
+{
+    for (size_t i = 0; i < s->lane_count; i++) {
+        s->lanes[i].deadline_ms = s->lanes[i].goal_ms = deadline_ms;
+    }
+}
+
+bool scheduler_is_any_behind(const struct scheduler *s)
+{
+    for (size_t i = 0; i < s->lane_count; i++) {
+        if (s->lanes[i].resume_ms != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool scheduler_is_behind(const struct scheduler *s, const struct scheduled_job *job)
 {
     return s->lanes[job->lane].resume_ms != 0;

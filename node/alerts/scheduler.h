@@ -89,6 +89,9 @@ void scheduler_finish(struct scheduler *s, uint64_t key);
 /* Makes all lanes wait until 'resume_ms'. A job that records has missed the times from
  * 'since_ms' on, even if it has run at them. */
 void scheduler_wait(struct scheduler *s, int64_t since_ms, int64_t resume_ms);
+/* After scheduler_wait(): makes all lanes stop catching up at 'deadline_ms'. */
+void scheduler_hurry(struct scheduler *s, int64_t deadline_ms);
+bool scheduler_is_any_behind(const struct scheduler *s);
 /* Whether the job's lane waits or catches up. A run that starts then stands for a missed time. */
 bool scheduler_is_behind(const struct scheduler *s, const struct scheduled_job *job);
 /* Returns the time before which no lane waits for anything, and no job has anything to record. */

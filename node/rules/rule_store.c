@@ -14,6 +14,7 @@
 #define ALERTS DATABASE ".public.alerts"
 #define MARKS DATABASE ".public.marks"
 #define PROGRESS DATABASE ".public.progress"
+#define STREAK_ID "-1" /* no rule has a negative id */
 #define OR_REPLACE " ON CONFLICT (id) DO UPDATE SET data = excluded.data;"
 
 static void keep_error(struct sql_error *error, const char *state, const char *message)
@@ -201,6 +202,14 @@ void rule_store_read_alerts(struct rule_store *s, struct buf *out)
     buf_put(out, rows.data, rows.size);
 }
 
+struct outage_streak rule_store_read_streak(struct rule_store *s)
+{
+    struct cursor rows = run(s, "SELECT last_ns, due_ns FROM " PROGRESS " WHERE id = " STREAK_ID);
+    struct outage_streak streak = {.last_wall_ms = (int64_t)cursor_u64(&rows)};
+    streak.silence_ms = (int64_t)cursor_u64(&rows);
+    return streak;
+}
+
 bool rule_store_list(struct sql_context *c, const char *database, struct rule_list *out)
 {
     struct rule_store s;
@@ -265,6 +274,14 @@ void rule_store_put_alerts(struct rule_store *s, struct bytes changes, struct ru
                "UPDATE " MARKS " SET owner = %" PRIu64 ", beat_ms = %" PRId64 " WHERE id = %d;",
                mark.owner, mark.beat_ms, STORE_ALERTS);
     buf_deinit(&deleted);
+}
+
+void rule_store_put_streak(struct rule_store *s, struct outage_streak streak)
+{
+    buf_printf(&s->changes,
+               "INSERT INTO " PROGRESS " VALUES (" STREAK_ID ", %" PRId64 ", %" PRId64 ") ON "
+               "CONFLICT (id) DO UPDATE SET last_ns = excluded.last_ns, due_ns = excluded.due_ns;",
+               streak.last_wall_ms, streak.silence_ms);
 }
 
 void rule_store_commit(struct rule_store *s)

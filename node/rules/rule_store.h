@@ -6,6 +6,8 @@
  *   marks  (id, serial, owner, beat_ms)   one row for each of those tables
  *   progress (id, last_ns, due_ns)        one row for each continuous query
  *
+ * From cluster version 6 on, the row -1 of 'progress' holds the fields of struct outage_streak.
+ *
  * A transaction on rules or alerts first raises the serial of that table, and so locks it.
  *
  * A store is a SQL session of the node itself, on the thread and the connection of another session
@@ -30,6 +32,12 @@ struct rule_store_mark {
 /* As struct influxql_progress. */
 struct rule_progress {
     int64_t last_ns, due_ns;
+};
+
+/* See node/alerts/outage_watch.h. Zeros: there is no streak. */
+struct outage_streak {
+    int64_t last_wall_ms; /* when its last wait began */
+    int64_t silence_ms;   /* how long it had kept the rules from running by then */
 };
 
 struct rule_store {
@@ -64,6 +72,7 @@ void rule_store_read_rules(struct rule_store *s, const char *database, struct ru
 uint64_t rule_store_count_rules(struct rule_store *s);
 /* Appends a blob for each alert, oldest first. */
 void rule_store_read_alerts(struct rule_store *s, struct buf *out);
+struct outage_streak rule_store_read_streak(struct rule_store *s);
 /* Reads the rules of a database for a statement, whose context gets any error. */
 bool rule_store_list(struct sql_context *c, const char *database, struct rule_list *out);
 
@@ -75,6 +84,7 @@ void rule_store_put_rule(struct rule_store *s, const struct rule *r);
 void rule_store_delete_rule(struct rule_store *s, uint64_t id);
 /* 'changes' has an id as a u64 and a blob for each alert. An empty blob deletes it. */
 void rule_store_put_alerts(struct rule_store *s, struct bytes changes, struct rule_store_mark mark);
+void rule_store_put_streak(struct rule_store *s, struct outage_streak streak);
 void rule_store_commit(struct rule_store *s);
 
 /* Deletes the rules of a dropped database. After a failure, the leader deletes them. */

@@ -16,6 +16,7 @@ static int64_t take_over(struct outage_watch *w, int64_t beat_s, int64_t now_s)
 {
     outage_watch_note_takeover(w, START + (beat_s * SECOND), now_s * SECOND,
                                START + (now_s * SECOND));
+    outage_watch_begin_wait(w, now_s * SECOND, START + (now_s * SECOND));
     return outage_watch_wait_ms(w, now_s * SECOND) / SECOND;
 }
 
@@ -50,13 +51,45 @@ TEST(outage_watch, a_new_leader_goes_on_with_the_wait_of_the_last)
 TEST(outage_watch, rules_run_although_the_leader_keeps_changing)
 {
     struct outage_watch w = {.speed = 1, .opened_wall_ms = START};
-    int64_t s = 5;
-    serve(&w, 1, s);
-    while (s < 1000 && take_over(&w, s, s) >= 5) {
-        serve(&w, s, s + 5);
-        s += 5;
+    for (int64_t s = 0; s < 1000; s += 5) {
+        serve(&w, s, s);
+        EXPECT((take_over(&w, 0, s) == 0) == (s >= 240));
+        outage_watch_note_rules(&w, false, false, (s + 4) * SECOND);
     }
-    EXPECT(s <= 250);
+}
+
+/* A new process leads for a time. Returns the seconds that its rules wait. */
+static int64_t restart(struct outage_streak *stored, int64_t now_s, int64_t life_s)
+{
+    struct outage_watch w = {.speed = 1, .streak = *stored};
+    int64_t wait_s = take_over(&w, -600, now_s);
+    for (int64_t s = 0; s <= life_s; s++) {
+        outage_watch_note_rules(&w, true, s < wait_s, (now_s + s) * SECOND);
+    }
+    *stored = w.streak;
+    return wait_s;
+}
+
+TEST(outage_watch, overdue_rules_wait_again_only_after_a_calm_time_or_a_long_outage)
+{
+    struct outage_streak stored = {0};
+    for (int64_t s = 0; s < 1000; s += 50) {
+        EXPECT((restart(&stored, s, 50) == 0) == (s >= 240));
+    }
+    struct outage_streak copy = stored;
+    EXPECT_INT(restart(&copy, 2000, 1), 120);
+    EXPECT_INT(restart(&stored, 1000, 120), 0);
+    EXPECT_INT(restart(&stored, 1130, 1), 120);
+    EXPECT_INT(restart(&stored, 1500, 1), 120);
+    EXPECT_INT(restart(&stored, 1800, 1), 0);
+}
+
+TEST(outage_watch, outages_between_which_rules_run_get_their_full_waits)
+{
+    struct outage_streak stored = {0};
+    for (int64_t s = 0; s < 1000; s += 140) {
+        EXPECT_INT(restart(&stored, s, 135), 120);
+    }
 }
 
 TEST(outage_watch, rules_wait_after_a_disk_has_stopped_writes_for_more_than_a_moment)

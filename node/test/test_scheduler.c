@@ -155,6 +155,20 @@ TEST(scheduler, times_that_are_too_old_or_take_too_long_are_counted)
     scheduler_set(&s, NULL, 0);
 }
 
+TEST(scheduler, a_hurried_lane_catches_up_only_until_its_deadline)
+{
+    struct scheduler s = {0};
+    set_recording_jobs(&s);
+    scheduler_wait(&s, 100000, 200000);
+    scheduler_hurry(&s, 200500);
+    EXPECT_INT(start(&s, 200499), 100000);
+    EXPECT(scheduler_is_any_behind(&s));
+    scheduler_finish(&s, 10000);
+    EXPECT_INT(start(&s, 200500), 200500);
+    EXPECT(!scheduler_is_any_behind(&s));
+    scheduler_set(&s, NULL, 0);
+}
+
 TEST(scheduler, a_lane_that_cannot_gain_on_the_present_goes_on_after_one_pass)
 {
     struct scheduler s = {0};
