@@ -206,21 +206,43 @@ class Nodes(AlertCase):
                      f"GROUP g EVERY 365d (RECORD r OFFSET 0 AS PROMQL '{value}'), "
                      "GROUP h EVERY 365d (RECORD s OFFSET 0 AS PROMQL 'time()', "
                      "ALERT fresh OFFSET 0 NOTIFY chat AS PROMQL 's == time()'))")
-            self.shown("SELECT value FROM promql('r')", value=value)
 
         self.start()
         load("1")
+        self.shown("SELECT value FROM promql('r')", value="1")
         self.message("fresh")
         self.assertEqual(self.nodes.stop(0, signal.SIGTERM), 0)
         self.nodes.start_all()
         for name in ("r", "fresh"):
             self.shown("SHOW RULES", name=name, state="ok")
         self.assertEqual([row["state"] for row in self.sql("SHOW ALERTS")], ["firing"])
+        before = self.shown("SHOW RULES", name="r")["last_run"]
         load("2")
+        self.wait("a run", lambda: self.shown("SHOW RULES", name="r")["last_run"]
+                  not in (None, before))
         self.assertEqual(self.sql("SELECT value FROM promql('sum_over_time(r[1h])')"),
-                         [{"value": "3"}])
+                         [{"value": "1"}])
         self.assertEqual(self.sql("SELECT value FROM promql('count_over_time(s[1h])')"),
                          [{"value": "1"}])
+
+    def test_a_changed_rule_records_at_its_next_regular_time(self):
+        def load(group, value):
+            self.sql(f"CREATE OR REPLACE RULES f (GROUP {group} (RECORD r OFFSET 0 AS PROMQL "
+                     f"'{value}', ALERT a OFFSET 0 NOTIFY chat AS PROMQL 'r != {value}'))")
+
+        self.start()
+        changes = (("g EVERY 365d", 1), ("g EVERY 364d", 1), ("h EVERY 364d", 1))
+        for i, change in enumerate(changes):
+            load(*change)
+            self.wait("a run", lambda i=i: self.metric("tidemark_rule_runs_total") >= 2 * i + 2)
+            self.assertEqual(self.sql("SELECT value FROM promql('count_over_time(r[1h])')"),
+                             [{"value": "1"}], change)
+        for value in "234":
+            load("h EVERY 1s", value)
+            self.shown("SELECT value FROM promql('r')", value=value)
+        self.assertEqual(self.sql("SELECT count(DISTINCT time - date_trunc('second', time)) AS n "
+                                  "FROM samples WHERE __name__ = 'r' AND value > 1"), [{"n": "1"}])
+        self.assertEqual(self.chat.alerts("a"), [])
 
     def test_no_alert_resolves_while_the_table_of_samples_is_gone(self):
         self.start()

@@ -26,7 +26,8 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
-    bool is_changed;     /* since its last run, it is new or replaced, or may have become an heir */
+    bool is_changed;     /* its next run counts, even in a period that is already recorded */
+    bool is_outdated;    /* its newest samples are from another query, group or interval */
     int64_t owed_ms;     /* the period whose run was void, because the rule was replaced */
     bool has_result;     /* since it was loaded, and since a rule of its name was removed */
     int64_t run_ms;      /* 0: it has not run on this leader */

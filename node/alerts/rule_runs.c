@@ -33,6 +33,7 @@ struct run {
     bool is_late;     /* it stands for a time in an outage, so it only records */
     struct scheduler_period period;
     bool has_kept_samples; /* an earlier rule of this run has recorded its period before */
+    bool has_old_samples;  /* such a rule is outdated */
     bool is_all_due;       /* a continuous query has sent later ones back */
     enum step step;
     bool is_waiting; /* for the task or the write */
@@ -195,13 +196,16 @@ static bool is_resting(const struct run *run, const struct rule_state *s)
 }
 
 /* After an outage or a change, a group runs at once. A second sample in one period would count twice
- * in sum_over_time(), so an unchanged rule records none, unless it must show that it can write.
- * The unchanged alerting rules after it may read its samples, so they run only for their time. */
+ * in sum_over_time(), so only a new rule records one, or a rule that must show that it can write.
+ * The unchanged alerting rules after it may read its samples, so they run only for their time.
+ * Changed rules wait too if those samples are outdated, because they may expect the new ones. */
 static void plan_query(struct run *run, const struct rule_state *s)
 {
     const struct rule *r = s->rule;
     const struct scheduler_period *period = &run->period;
-    bool repeats = period->is_recorded && !s->is_changed && (r->records || run->has_kept_samples);
+    bool is_extra = period->is_recorded || (period->is_first && s->is_outdated);
+    bool repeats = run->has_old_samples ||
+                   (is_extra && !s->is_changed && (r->records || run->has_kept_samples));
     bool is_owed = s->owed_ms == period->time_ms;
     bool is_regular = !period->is_recorded || (repeats && (period->is_made_up || is_owed));
     int64_t sample_ms = rule_sample_ms(r, is_regular ? period->time_ms : run->time_ms);
@@ -211,8 +215,9 @@ static void plan_query(struct run *run, const struct rule_state *s)
     if (r->records) {
         run->is_dry = (repeats && !is_owed && s->failure.count == 0) ||
                       (!run->is_late && sample_ms < run->written_ms);
+        run->has_old_samples |= repeats && run->is_dry && s->is_outdated;
     } else {
-        run->is_dry = repeats && !period->is_made_up;
+        run->is_dry = run->has_old_samples || (repeats && !period->is_made_up);
     }
 }
 
@@ -310,6 +315,7 @@ static void take_result(struct run *run)
     }
     if (!run->is_dry && !run->misses_table) {
         s->written_ms = rule_state_newest_ms(a, s, run->query.time_ms);
+        s->is_outdated = false;
         run->is_result_taken = true;
         start_write(run);
     }

@@ -377,6 +377,19 @@ static void inherit_alerts(struct alerting *a, struct rule_state *heir)
     mem_free(receivers);
 }
 
+/* A changed recording rule waits for its regular time, unless it has no series to count twice. */
+static void note_change(struct rule_state *s, const struct rule *r)
+{
+    const struct rule *old = s->rule;
+    if (!r->records) {
+        s->is_changed |= !bytes_equal(old->encoded, r->encoded);
+    } else if (!rule_is_twin(old, r) || old->every_ms != r->every_ms ||
+               rule_group_key(old) != rule_group_key(r)) {
+        s->is_changed |= s->knows_recorded && s->recorded.count == 0;
+        s->is_outdated = true;
+    }
+}
+
 void rule_states_replace(struct alerting *a, struct rule_list *rules)
 {
     struct rule_states *s = &a->rules;
@@ -404,8 +417,7 @@ void rule_states_replace(struct alerting *a, struct rule_list *rules)
         states[i].is_changed = s->is_loaded;
         if (old != NULL) {
             states[i] = *old;
-            states[i].is_changed |= r->records ? !rule_is_twin(old->rule, r)
-                                               : !bytes_equal(old->rule->encoded, r->encoded);
+            note_change(&states[i], r);
             states[i].rule = r;
             states[i].due_ms = 0; /* a continuous query may have been created again */
             *old = (struct rule_state){.rule = old->rule};

@@ -301,6 +301,7 @@ struct scheduler_period scheduler_claim_period(struct scheduler *s, uint64_t key
         job->made_up_ms = time_ms;
         return period;
     }
+    period.is_first = job->recorded_ms == 0;
     if (job->records && time_ms < job->recorded_ms) {
         period.time_ms = job->recorded_ms - job->every_ms;
         period.is_recorded = true;

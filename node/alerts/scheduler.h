@@ -78,6 +78,7 @@ const struct scheduled_job *scheduler_start(struct scheduler *s, int64_t now_ms,
 /* How a run relates to the times at which its job records, once in each interval. */
 struct scheduler_period {
     int64_t time_ms;  /* the time of the interval's samples */
+    bool is_first;    /* the job is new, so this is none of its regular times */
     bool is_recorded; /* by an earlier run */
     bool is_made_up;  /* by the previous run, which stood for a missed time */
 };
