@@ -276,6 +276,18 @@ class Nodes(AlertCase):
             self.sql("DROP TABLE samples CASCADE")
             self.sql("DROP RULES f")
 
+    def test_no_write_of_a_rule_creates_a_dropped_database(self):
+        self.start()
+        rules = ", ".join(f"RECORD r{i} OFFSET 0 AS PROMQL '1'" for i in range(100))
+        for _ in range(5):
+            self.sql("CREATE DATABASE d")
+            self.sql(f"CREATE RULES f (GROUP g EVERY 100ms ({rules}), "
+                     f"GROUP h EVERY 100ms ({rules}))", database="d")
+            self.await_runs()
+            self.nodes.run("db", "drop", "d", "--cascade", "--yes")
+            self.wait("no rules", lambda: self.metric("tidemark_rules") == 0 or self.assertEqual(
+                self.sql("SELECT datname FROM pg_database WHERE datname = 'd'"), []))
+
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])
         nodes.variables[0] = {"TIDEMARK_WEBHOOK": f"lone=http://{nodes.https[0]}/"}

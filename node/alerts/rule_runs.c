@@ -178,7 +178,7 @@ static bool find_author(struct run *run, struct actor *out)
     return exists;
 }
 
-/* The rules of a dropped database are deleted soon. Until then, a write would create it again. */
+/* The rules of a dropped database are deleted soon. Until then, they must not count as failing. */
 static bool has_database(const struct run *run)
 {
     struct tsdb *db = member_tsdb(run->alerting->service->member);

@@ -165,6 +165,9 @@ static enum ingest_state route(struct ingest *in)
     }
     load_catalog_and_settings(in, db);
     bool is_chosen = choose_database(in);
+    /* A rule's write may still be under way when its database is dropped. */
+    in->options.create &=
+        in->request.caller == NULL || catalog_has_database(in->catalog, in->options.database);
     write_name_copy(in->database, in->options.database);
     if (is_chosen && in->request.protocol->check_rights != NULL) {
         return PARSING;
