@@ -267,14 +267,14 @@ class Nodes(AlertCase):
         self.shown("SHOW RULES", name="b", state="ok")
         self.assertEqual([self.chat.alerts(name, "resolved") for name in "ab"], [[], []])
 
-    def test_rules_that_are_created_again_need_no_table_of_samples(self):
+    def test_a_rule_creates_a_dropped_table_of_samples_again(self):
         self.start()
-        for value in "1234":
-            self.sql(f"CREATE RULES f (GROUP g EVERY 365d (RECORD r OFFSET 0 AS PROMQL '{value}'))")
-            self.shown("SELECT value FROM promql('r')", value=value)
-            self.shown("SELECT viewname FROM pg_views", viewname="metrics")
+        for name in "rs":
+            self.sql(f"CREATE RULES {name} (GROUP g EVERY 365d "
+                     f"(RECORD {name} OFFSET 0 AS PROMQL '1'))")
+            self.wait("a run", lambda: all(row["last_run"] for row in self.sql("SHOW RULES")))
+            self.assertEqual(self.sql(f"SELECT value FROM promql('{name}')"), [{"value": "1"}])
             self.sql("DROP TABLE samples CASCADE")
-            self.sql("DROP RULES f")
 
     def test_no_write_of_a_rule_creates_a_dropped_database(self):
         self.start()

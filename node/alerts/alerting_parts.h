@@ -26,14 +26,14 @@ struct rule_state {
     struct alert_set failure;  /* TidemarkRuleFailing, whose source is the complement of the id */
     struct sightings recorded; /* the series of the last run, if 'knows_recorded' is set */
     bool knows_recorded;
-    bool is_changed;     /* its next run counts, even in a period that is already recorded */
-    bool is_outdated;    /* its newest samples are from another query, group or interval */
-    int64_t owed_ms;     /* the period whose run was void, because the rule was replaced */
-    bool has_result;     /* since it was loaded, and since a rule of its name was removed */
-    int64_t run_ms;      /* 0: it has not run on this leader */
-    int64_t written_ms;  /* the time of its newest samples on this leader, or 0 */
-    bool has_seen_table; /* it uses PromQL, and the table of samples has existed */
-    uint64_t lineage;    /* of that table; 0: unknown */
+    bool is_changed;    /* its next run counts, even in a period that is already recorded */
+    bool is_outdated;   /* its newest samples are from another query, group or interval */
+    int64_t owed_ms;    /* the period whose run was void, because the rule was replaced */
+    bool has_result;    /* since it was loaded, and since a rule of its name was removed */
+    int64_t run_ms;     /* 0: it has not run on this leader */
+    int64_t written_ms; /* the time of its newest samples on this leader, or 0 */
+    bool expects_table; /* its loaded alerts imply a table of samples, which it has not yet seen */
+    uint64_t lineage;   /* of the table of samples that it saw last; 0: none, or dropped */
     uint64_t duration_us;
     char *error;  /* of the last run; may be NULL */
     char *remark; /* a fault of its annotations, which fails nothing; may be NULL */
@@ -90,12 +90,9 @@ void rule_states_forget(struct rule_states *s);
 void rule_states_wait(struct alerting *a, int64_t since_ms, int64_t outage_ms);
 /* Whether the rule waits for senders, or for the recording rules of its database. */
 bool rule_state_is_behind(const struct alerting *a, const struct rule_state *s);
-/* Whether the rule uses PromQL, and the table of samples is gone. PromQL takes that for an empty
- * table, which is right only before the first write. It notes in 's' that the table exists. */
+/* Whether the rule uses PromQL, and the table of samples may have been renamed. PromQL would take
+ * it for empty, although its rows still exist. It notes in 's' which table it has seen. */
 bool rule_state_misses_table(const struct alerting *a, struct rule_state *s);
-/* The rules may have been dropped and created again, also with their database. They then no longer
- * miss a table of samples that was dropped. */
-void rule_states_forget_dropped_tables(struct alerting *a);
 /* Returns the later of 'sample_ms' and the time of the rule's newest samples. Those lie ahead after
  * its OFFSET was raised. */
 int64_t rule_state_newest_ms(const struct alerting *a, const struct rule_state *s,

@@ -65,6 +65,15 @@ static bool uses_promql(const struct rule *r)
     return uses;
 }
 
+/* Whether the rule's table of samples may exist under any name. It forgets a dropped one. */
+static bool may_have_table(const struct catalog *c, struct rule_state *s)
+{
+    if (s->lineage != 0 && catalog_find_lineage(c, s->rule->database, s->lineage) == NULL) {
+        s->lineage = 0;
+    }
+    return s->lineage != 0 || s->expects_table;
+}
+
 bool rule_state_misses_table(const struct alerting *a, struct rule_state *s)
 {
     const struct rule *r = s->rule;
@@ -77,29 +86,16 @@ bool rule_state_misses_table(const struct alerting *a, struct rule_state *s)
     struct err e;
     bool exists = catalog_find(c, bytes_str(r->database), bytes_str("samples"), &t, &e) == ERR_OK;
     s->lineage = exists ? table_lineage(t) : s->lineage;
-    catalog_unref(c);
-    s->has_seen_table |= exists;
+    bool misses = false;
     /* A write of any rule would create an empty table, and so resolve the alerts of the others. */
-    bool has_existed = s->has_seen_table;
-    for (size_t i = 0; i < a->rules.count && !has_existed; i++) {
-        const struct rule_state *other = &a->rules.states[i];
-        has_existed = other->has_seen_table && strcmp(other->rule->database, r->database) == 0;
+    for (size_t i = 0; !exists && !misses && i < a->rules.count; i++) {
+        struct rule_state *other = &a->rules.states[i];
+        misses = strcmp(other->rule->database, r->database) == 0 && may_have_table(c, other);
     }
-    return has_existed && !exists;
-}
-
-void rule_states_forget_dropped_tables(struct alerting *a)
-{
-    struct tsdb *db = member_tsdb(a->service->member);
-    struct catalog *c = db != NULL ? tsdb_catalog(db) : NULL;
-    for (size_t i = 0; c != NULL && i < a->rules.count; i++) {
-        struct rule_state *s = &a->rules.states[i];
-        if (s->lineage != 0 && rule_state_misses_table(a, s) &&
-            catalog_find_lineage(c, s->rule->database, s->lineage) == NULL) {
-            s->has_seen_table = false;
-        }
-    }
+    s->expects_table &= !exists;
+    misses |= !exists && may_have_table(c, s); /* a removed rule is not among those */
     catalog_unref(c);
+    return misses;
 }
 
 /* Samples in the future come from a wrong clock, and do not count. */
@@ -461,7 +457,7 @@ void rule_states_load_alerts(struct alerting *a, struct bytes stored)
                  "reason=\"a stored alert has an unknown format\"");
     }
     for (struct rule_state *s = a->rules.states; s < a->rules.states + a->rules.count; s++) {
-        s->has_seen_table = s->rule->is_promql && s->alerts.count > 0; /* it has written ALERTS */
+        s->expects_table = s->rule->is_promql && s->alerts.count > 0; /* it has written ALERTS */
         (void)rule_state_misses_table(a, s);
     }
     a->rules.is_loaded = true;

@@ -156,14 +156,10 @@ static void take_reads(struct rule_sync *s)
     s->has_beat = mark.beat_ms != 0;
     a->rules.checked_freeze_count = r->freeze_count;
     if (r->has_rules) {
-        bool has_skipped_change = r->marks[STORE_RULES].serial > s->rules_serial + 1;
         s->rules_serial = r->marks[STORE_RULES].serial;
         s->applied_index = 0; /* the next round looks for orphans among these rules */
         s->beat_due_ms = 0;   /* so that no later leader computes new rules for earlier times */
         rule_states_replace(a, &r->rules);
-        if (has_skipped_change) {
-            rule_states_forget_dropped_tables(a);
-        }
         net_wake_send(&a->wake);
     }
     if (r->loads) {
