@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Checks that an import ends in the cluster in which it began. A disaster recovery gives the cluster
- * a new id, and may lose acknowledged rows. One thread. Blocks. */
+/* Checks that an import ends in the cluster in which it began. A disaster recovery gives the
+ * cluster a new id, and may lose acknowledged rows. One thread. Blocks. */
 #ifndef TIDEMARK_CLI_IMPORT_IMPORT_IDENTITY_H
 #define TIDEMARK_CLI_IMPORT_IMPORT_IDENTITY_H
 

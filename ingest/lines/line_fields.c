@@ -63,8 +63,9 @@ static bool needs_record(const struct line_tables *set, const struct draft_colum
             (!set->has_stored_names && point_name_stem(POINT_FIELD, c->name).size > 0));
 }
 
-/* Adds suffixes to a field name until it differs from the timestamp column, all tags and the columns
- * of other fields. The result is not cached, because the tags of a refused line are removed again. */
+/* Adds suffixes to a field name until it differs from the timestamp column, all tags and the
+ * columns of other fields. The result is not cached, because the tags of a refused line are removed
+ * again. */
 static struct line_column *avoid_taken_names(const struct reading *in, struct line_column *k)
 {
     struct line_table *t = in->table;

@@ -211,8 +211,8 @@ static bool take_byte(struct bytes *left, uint8_t byte)
     return true;
 }
 
-/* Finds the tag 'name' at *place or later. Returns NULL if it is not there, if it is written under another name, or if a NOT NULL tag
- * would be skipped. */
+/* Finds the tag 'name' at *place or later. Returns NULL if it is not there, if it is written under
+ * another name, or if a NOT NULL tag would be skipped. */
 static const struct draft_tag *skip_to_tag(const struct row_draft *d, struct bytes name,
                                            size_t *place)
 {

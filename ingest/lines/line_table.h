@@ -65,8 +65,8 @@ struct line_tables {
     struct bytes database;
     bool create;     /* tables, tags and columns that the catalog lacks may be added */
     bool is_literal; /* names and texts have no escapes (line_source.h) */
-    bool
-        has_stored_names; /* as in struct line_options; JSON has them too, as it may be an export */
+    /* As in struct line_options. JSON has them too, because it may be an export. */
+    bool has_stored_names;
     struct line_limits limits;
     struct arena arena;
     struct buf scratch;

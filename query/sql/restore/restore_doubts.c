@@ -369,8 +369,8 @@ static bool is_in_key(const struct table *t, struct table_field f)
     return is;
 }
 
-/* Whether the source may have issued more values than a recovery has skipped (rule S9). The start of
- * the leap is not recorded. A source that has passed a full leap shows that by its many rows. */
+/* Whether the source may have issued more values than a recovery has skipped (rule S9). The start
+ * of the leap is not recorded. A source that has passed a full leap shows that by its many rows. */
 static bool may_have_passed_leap(const struct restorer *r, const struct table *sequence,
                                  uint64_t missing_count)
 {
