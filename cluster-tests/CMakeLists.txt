@@ -197,7 +197,7 @@ foreach(client psql tools psycopg asyncpg sqlalchemy jdbc dashboards manual
         describe timescale exporter rails tool_statements analysts history_forms history_gaps)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
-foreach(client downsampling dump go keep migrations routing)
+foreach(client downsampling dump go history_loads keep migrations routing)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py LONG SKIP_CODE)
 endforeach()
 

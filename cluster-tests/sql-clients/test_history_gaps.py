@@ -328,7 +328,8 @@ class Gaps(unittest.TestCase):
         definition, rows, records = (self.connection.execute(text).fetchall() for text in (
             "SHOW CREATE TABLE t", "TABLE t", """SELECT export_buckets('"t@1h"')"""))
         # Release 0.5.0 has recorded no gap for a new tag.
-        for loaded in records, [record for record in records if not record[0].startswith(b"G")]:
+        # The gap follows a census of 18 bytes (dump_census.h).
+        for loaded in records, [record for record in records if record[0][17:19] != b"\0G"]:
             self.connect(self.new_database())
             self.run_all(definition[0][-1])
             self.connection.cursor().executemany("INSERT INTO t VALUES (%s, %s, %s, %s, %s)", rows)

@@ -7,7 +7,7 @@
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_walk.h"
-#include "sql/dml/buckets/dumped_history.h"
+#include "sql/dml/buckets/dump_census.h"
 #include "sql/rollups/rollups.h"
 #include "sql/states/view_engine.h"
 #include "tsdb/catalog/history.h"
@@ -22,8 +22,8 @@ struct bucket_export {
     /* For a level of history: that level as a new table would have it, whose measures are sorted. */
     struct table *fresh;
     struct bucket_converter *converter;
-    bool has_census; /* dumped_history.h */
-    bool has_strays;
+    bool has_census; /* dump_census.h */
+    struct dump_digests digests;
     struct bucket_walk rows;
     struct buf record;
 };
@@ -119,7 +119,9 @@ static bool begin_export(struct sql_call *call)
     call->site->cache = x;
     call->site->release = close_export;
     bool was_paused = sql_guard_pause();
-    x->has_strays = x->has_census && dumped_history_has_strays(call->context, view, &x->rows);
+    if (x->has_census) {
+        x->digests = dump_digests_of(call->context, view);
+    }
     sql_guard_resume(was_paused);
     return !sql_failed(call->context);
 }
@@ -149,13 +151,14 @@ static bool export_buckets(struct sql_call *call)
         bool was_paused = sql_guard_pause();
         struct bucket_export *x = call->site->cache;
         enum err_code code = rollup_export_next(x->records, &record, &done, &e);
-        if (code == ERR_OK && x->converter != NULL && !rollup_record_is_gap(record)) {
+        if (code == ERR_OK && x->converter != NULL) {
             buf_reset(&x->record);
             if (x->has_census && record.size > 0) {
-                dumped_history_put_census(call->context, x->view, &x->rows, x->has_strays, record,
-                                          &x->record);
+                dump_census_put(call->context, x->view, &x->rows, x->digests, record, &x->record);
             }
-            code = bucket_convert_record(x->converter, &record, &e);
+            if (!rollup_record_is_gap(record)) {
+                code = bucket_convert_record(x->converter, &record, &e);
+            }
             buf_put_bytes(&x->record, record);
             record = buf_bytes(&x->record);
         }

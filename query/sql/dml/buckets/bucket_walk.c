@@ -61,3 +61,8 @@ struct bucket_words bucket_walk_current(struct bucket_walk *w)
     CHECK(w->at < w->count);
     return rollup_compute_bucket(w->compute, w->at);
 }
+
+void bucket_walk_check(const struct bucket_walk *w)
+{
+    (void)(w->failure.code == ERR_OK || sql_fail_with(w->context, &w->failure));
+}

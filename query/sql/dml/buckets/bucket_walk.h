@@ -34,5 +34,7 @@ void bucket_walk_begin(struct bucket_walk *w, const struct series *s, struct tim
 int64_t bucket_walk_seek(struct bucket_walk *w, int64_t time);
 /* The bucket that the last seek has found. It is valid until the next call. */
 struct bucket_words bucket_walk_current(struct bucket_walk *w);
+/* Fails the statement if the walk has failed. Accepts a zeroed struct. */
+void bucket_walk_check(const struct bucket_walk *w);
 
 #endif
