@@ -308,6 +308,7 @@ static enum err_code run_member(struct host *h, struct err *e)
     h->announced = false;
     h->stopped = false;
     h->drained = false;
+    h->is_last_turn = false;
     h->stopping_ms = 0;
     h->dialed_count = 0;
     host_loop_open_turns(h);

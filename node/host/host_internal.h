@@ -48,6 +48,7 @@ struct host {
     bool announced;       /* the event "ready" was logged */
     bool stopped;         /* the member has reported that it has stopped */
     bool drained;         /* the gRPC server has ended its calls */
+    bool is_last_turn;    /* the next loop iteration closes the servers */
     uint64_t stopping_ms; /* since when the shutdown has been waiting only for jobs; 0: it is not */
     int exit_code;
     char dialed[2 * LIMIT_NODES_MAX][LIMIT_ADDRESS_SIZE_MAX + 1];

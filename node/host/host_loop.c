@@ -433,6 +433,13 @@ static void end_if_done(struct host *h)
     if (is_working(h) || (clean && !h->drained)) {
         return; /* the last responses are still being sent */
     }
+    if (!h->is_last_turn) {
+        /* The servers write their responses later in this iteration. One of them may answer the
+         * call that has stopped the member. */
+        h->is_last_turn = true;
+        (void)uv_timer_start(&h->timer, on_timer, 1, 0);
+        return;
+    }
     service_close_server(h->service); /* ends every call */
     peer_net_close(h->net);
     h->net = NULL;
