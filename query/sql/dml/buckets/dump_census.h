@@ -9,8 +9,8 @@
  *   entry:  start i64 | rows u64 | earliest i64 | latest i64             by ascending start
  *
  * The entries describe the rows of the record's series. A digest is the sum of the hash64() of such
- * entries over all series, and so is 0 if there are none. Strays are rows that a new primary tag has
- * moved out of the series whose frozen bucket counts them.
+ * entries over all series, and so is 0 if there are none. Strays are rows that a new primary tag
+ * has moved out of the series whose frozen bucket counts them.
  *
  * A census never reaches the log. Exports before cluster version 6 have none. Errors go to the
  * context. One thread. */
@@ -22,8 +22,9 @@
 
 struct dump_digests {
     bool are_known; /* the record has a census */
-    /* Before a gap, of the rows in its last interval. Before buckets, of the rows in the last frozen
-     * interval if it has strays, because cluster versions before 6 have recorded no gap for them. */
+    /* Before a gap, of the rows in its last interval. Before buckets, of the rows in the last
+     * frozen interval if it has strays, because cluster versions before 6 have recorded no gap for
+     * them. */
     uint64_t strays;
     uint64_t finer; /* dump_digest_finer() of all frozen times */
 };

@@ -458,8 +458,8 @@ static bool may_have_data(const struct load *l, const struct catalog *committed)
     return may;
 }
 
-/* Returns the level in l->view, or NULL if there is nothing to compare. Prefers the committed state,
- * because the transaction's own view takes memory for all rows that it has loaded. */
+/* Returns the level in l->view, or NULL if there is nothing to compare. Prefers the committed
+ * state, because the transaction's own view takes memory for all rows that it has loaded. */
 static const struct table *open_view(struct load *l)
 {
     struct sql_transaction *t = l->transaction;
