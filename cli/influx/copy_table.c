@@ -89,6 +89,9 @@ static bool is_taken(const struct copy_table *t, const struct copy_field *f, con
             return true;
         }
     }
+    if (f->has_column && strcmp(name, f->name) == 0) {
+        return false;
+    }
     return strcmp(name, "time") == 0 || copy_table_has_tag(t, name) ||
            (strcmp(name, f->name) != 0 && find_field(t, name) != NULL);
 }

@@ -23,6 +23,7 @@ struct copy_field {
     char *name;
     unsigned types;   /* a bit for each enum line_type */
     unsigned current; /* the bit of the type that writers send now; 0: it is not known */
+    bool has_column;  /* the target table has a column of this name, although a tag shares it */
 };
 
 struct copy_column {
@@ -59,7 +60,7 @@ void copy_table_add_tag(struct copy_table *t, const char *name);
  * false if the type is unknown. */
 bool copy_table_add_field(struct copy_table *t, const char *name, const char *type);
 /* Derives the columns from the fields. Call it after adding all tags and fields, and again if a
- * field's current type changes. */
+ * field's current type or 'has_column' changes. */
 void copy_table_choose_columns(struct copy_table *t);
 
 bool copy_table_has_tag(const struct copy_table *t, const char *name);

@@ -13,15 +13,49 @@ enum { ANSWER_SIZE = 32 };
 struct target {
     struct sql_connection connection; /* opened by the first statement */
     const struct copy_policy *policy;
+    struct copy_field *sought; /* the field for which SHOW COLUMNS runs, or NULL */
     struct buf statement;
     char answer[ANSWER_SIZE]; /* the first value of the last statement's row; "": there is none */
 };
+
+/* Returns the bits of the field types that belong in a column of that SQL type. */
+static unsigned types_of_column(struct bytes type)
+{
+    if (bytes_equal(type, bytes_str("text"))) {
+        return 1U << LINE_STRING;
+    }
+    if (bytes_equal(type, bytes_str("boolean"))) {
+        return 1U << LINE_BOOL;
+    }
+    unsigned integers = 1U << LINE_INTEGER | 1U << LINE_UNSIGNED;
+    if (bytes_equal(type, bytes_str("double precision"))) {
+        return integers | 1U << LINE_FLOAT;
+    }
+    bool is_integer =
+        bytes_equal(type, bytes_str("bigint")) || bytes_equal(type, bytes_str("uint64"));
+    return is_integer ? integers : 0;
+}
+
+/* Takes a row of SHOW COLUMNS. */
+static void take_column(struct copy_field *f, struct cursor *in)
+{
+    struct bytes name = pg_take_value(in);
+    unsigned types = types_of_column(pg_take_value(in));
+    (void)pg_take_value(in); /* is_nullable */
+    bool is_tag = bytes_equal(pg_take_value(in), bytes_str("t"));
+    f->has_column |= bytes_equal(name, bytes_str(f->name)) && !is_tag && (f->types & types) != 0;
+}
 
 static bool take_answer(void *target, struct pg_message m)
 {
     struct target *t = target;
     struct cursor in = cursor_of(m.body);
-    if (m.type == PG_DATA_ROW && pg_take_u16(&in) > 0) {
+    if (m.type != PG_DATA_ROW || pg_take_u16(&in) == 0) {
+        return true;
+    }
+    if (t->sought != NULL) {
+        take_column(t->sought, &in);
+    } else {
         struct bytes value = pg_take_value(&in);
         (void)snprintf(t->answer, sizeof t->answer, "%.*s", (int)value.size,
                        value.size > 0 ? (const char *)value.data : "");
@@ -114,6 +148,19 @@ static enum err_code fit_field(struct target *t, struct copy_table *table, struc
                : ERR_OK;
 }
 
+/* A field with the name of a tag retains that name if collectors have sent it before the tag. */
+static enum err_code find_column(struct target *t, struct copy_table *table, struct copy_field *f,
+                                 struct err *e)
+{
+    buf_printf(&t->statement, "SHOW COLUMNS FROM ");
+    copy_policy_put_relation(t->policy, table->name, &t->statement);
+    t->sought = f;
+    enum err_code code = run_statement(t, e);
+    t->sought = NULL;
+    copy_table_choose_columns(table);
+    return code == ERR_INVALID ? ERR_OK : code; /* the table need not exist */
+}
+
 enum err_code copy_target_prepare(struct copy_run *run, const struct copy_plan *plan,
                                   struct copy_policy *policy, struct err *e)
 {
@@ -132,8 +179,12 @@ enum err_code copy_target_prepare(struct copy_run *run, const struct copy_plan *
     for (size_t i = 0; i < policy->table_count; i++) {
         struct copy_table *table = &policy->tables[i];
         for (size_t k = 0; code == ERR_OK && k < table->field_count; k++) {
-            if (copy_field_is_mixed(&table->fields[k])) {
-                code = fit_field(&t, table, &table->fields[k], e);
+            struct copy_field *f = &table->fields[k];
+            if (copy_table_has_tag(table, f->name)) {
+                code = find_column(&t, table, f, e);
+            }
+            if (code == ERR_OK && copy_field_is_mixed(f)) {
+                code = fit_field(&t, table, f, e);
             }
         }
     }

@@ -174,6 +174,14 @@ class Small(WithServers):
             {"time": 1, "s_field_field": 1},
             {"time": 2, "s": "ok", "s_field_field": 2, "s_field": 3}])
 
+    def test_a_field_with_the_name_of_a_tag_joins_the_column_of_the_collectors(self):
+        self.fill("roles", 'm,s=a,t=b s=1i,t="x" 1')
+        self.node.write_lines("roles", f"m s=2i,t=3 {START // SECOND}")
+        self.copy("roles", f"--until={START}")
+        self.assertEqual(self.rows("roles", "m"), [
+            {"time": 1, "s": 1, "s_tag": "a", "t_field": "x", "t_tag": "b"},
+            {"time": START, "s": 2, "t": 3}])
+
     def test_a_field_keeps_the_values_of_every_shard(self):
         values = ["7i", "1.5", '"x"', "true", f"{2**53 + 1}i", "1e19", f"{-2**63}i",
                   f"{2**63 - 1}i"]
