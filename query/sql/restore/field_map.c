@@ -3,6 +3,7 @@
 #include "sql/restore/field_map.h"
 
 #include "tsdb/catalog/series.h"
+#include "tsdb/catalog/written_name.h"
 
 static bool refuse(const struct field_map *m, const struct restorer *r, const char *field,
                    const char *reason)
@@ -28,6 +29,14 @@ static bool find_kin(const struct restorer *r, const struct table *t, struct tab
     return false;
 }
 
+/* Whether two fields of one stored name are known to have different written names. */
+static bool are_written_apart(struct table_field a, struct table_field b)
+{
+    size_t a_size = written_name_of(a).size;
+    size_t b_size = written_name_of(b).size;
+    return a_size > 0 && b_size > 0 && a_size != b_size;
+}
+
 bool field_map_find(const struct restorer *r, const struct table *old, struct table_field f,
                     const struct table *live, struct stored_index *out)
 {
@@ -40,6 +49,7 @@ bool field_map_find(const struct restorer *r, const struct table *old, struct ta
         return true;
     }
     return table_find_field(live, bytes_str(f.name), out) &&
+           !are_written_apart(f, table_field(live, *out)) &&
            !find_kin(r, live, table_field(live, *out), old, &rival);
 }
 
@@ -131,6 +141,23 @@ static bool is_stricter(struct table_field old, struct table_field live)
            (now > 0 && (then == 0 || now < then));
 }
 
+/* Whether the writers of a missing field now fill a new one, whose name differs in a suffix. Adding
+ * the old field beside it would split its values or its series. */
+static bool has_successor(const struct field_map *m, const struct restorer *r,
+                          struct table_field old)
+{
+    size_t size = written_name_of(old).size;
+    struct bytes written = size > 0 ? bytes_of(old.name, size) : bytes_str(old.name);
+    const char *stored = written_name_find(m->live, old.is_tag, written);
+    struct stored_index index;
+    if (!table_find_field(m->live, stored != NULL ? bytes_str(stored) : written, &index)) {
+        return false;
+    }
+    struct table_field live = table_field(m->live, index);
+    return live.is_tag == old.is_tag && (!field_map_find(r, m->live, live, m->old, &index) ||
+                                         table_field(m->old, index).is_tag != live.is_tag);
+}
+
 /* Returns why the live table cannot take the field, or NULL. */
 static const char *map_field(struct field_map *m, const struct restorer *r, struct table_field old)
 {
@@ -143,6 +170,9 @@ static const char *map_field(struct field_map *m, const struct restorer *r, stru
         m->missing_count++;
         if (table_find_field(m->live, bytes_str(old.name), &index)) {
             return "is another column now";
+        }
+        if (has_successor(m, r, old)) {
+            return "has another name now";
         }
         return old.is_key && restore_is_same(r, m->old, m->live) ? "no longer tells series apart"
                                                                  : NULL;

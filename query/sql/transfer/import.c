@@ -317,10 +317,14 @@ static void read_urls(struct importer *im, const struct import_tree *tree)
         read_files(im, meta, true);
     }
     for (uint32_t i = 0; i < readers.count && !sql_failed(x->context); i++) {
-        /* Restored afterwards, because each export has its own CSV dialect. */
+        /* Restored afterwards, because each export has its own CSV dialect and order of columns. */
         struct transfer_options before = im->options;
         read_files(im, readers.items[i], false);
         im->options = before;
+        if (tree->scope == IMPORT_INTO) {
+            struct import_table *table = im->tables.items[0];
+            table->columns = tree->into.columns;
+        }
     }
 }
 

@@ -230,8 +230,9 @@ static void list_tables(struct meta *m, const char *database, bool creates)
     for (uint32_t i = 0; i < m->create_tables.count; i++) {
         struct sql_list columns = {0};
         const char *name = sql_create_table_names(m->arena, m->create_tables.items[i], &columns);
-        if (!creates) {
-            sql_need_rights(c, ACCESS_INSERT, database, name);
+        const struct table *existing = find_relation(m->importer, name);
+        if (!creates && sql_need_rights(c, ACCESS_INSERT, database, name) && existing != NULL) {
+            import_check_roles(c, m->create_tables.items[i], existing);
         }
         add_table(m, database, name, columns);
     }
@@ -328,6 +329,9 @@ bool import_define(struct importer *im, struct bytes text)
     struct sql_context *c = im->x->context;
     struct meta m = {.importer = im, .arena = im->x->arena, .text = decode(im->x->arena, text)};
     read_settings(&m);
+    if (im->scope == IMPORT_INTO && im->is_own_export && !sql_failed(c)) {
+        import_match_columns(m.arena, im->tables.items[0], m.text);
+    }
     if (!im->defined && !sql_failed(c)) {
         parse_statements(&m);
     }

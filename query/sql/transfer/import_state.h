@@ -4,6 +4,7 @@
  *   import.c               takes the pieces from files or from the client, and finds their table
  *   import_definitions.c   reads meta.sql, and checks what it will create
  *   import_statements.c    parses and runs the statements of meta.sql
+ *   import_columns.c       fits the columns of an export to an existing table
  *   import_sequences.c     keeps sequences from giving out imported values again
  *   import_rows.c          stores the rows of one CSV file, and rejects the bad ones
  *   import_dates.c         finds out whether the dates of a file may be read month first
@@ -54,6 +55,7 @@ struct import_statement {
     struct sql_assignment setting;
 };
 
+struct create_table;
 struct import_file;
 
 struct importer {
@@ -109,6 +111,16 @@ bool import_may_repeat(struct sql_execution *x, unsigned attempt);
 void import_execute(struct sql_execution *x, const struct sql_parsed *parsed);
 /* Runs a statement of meta.sql in im->database, in its own transaction. */
 bool import_run_statement(struct importer *im, const struct import_statement *s);
+
+/* --- import_columns.c --- */
+
+/* Fails if the name of an exported tag belongs to a field of 't', or the reverse, and 't' stores
+ * the exported one under a suffix. */
+void import_check_roles(struct sql_context *c, const struct create_table *exported,
+                        const struct table *t);
+/* Unless the statement lists columns, takes their order from 'meta' if it has the table's names.
+ * Other names match by position, and the import fails if a shared name contradicts that. */
+void import_match_columns(struct sql_arena *a, struct import_table *table, struct bytes meta);
 
 /* --- import_sequences.c --- */
 
