@@ -300,6 +300,7 @@ static void check_strays(struct load *l, struct dump_digests dumped, struct time
 /* Returns the end of the record's buckets that the load stores. */
 static int64_t loaded_end(const struct load *l)
 {
+    CHECK(l->view != NULL);
     const struct table *finer =
         catalog_table_of_id(l->view->version->catalog, l->level->declared.rollup.parent_id);
     int64_t due = finer != NULL ? table_floor_at(finer->store, l->time_ms) : l->cutoff;
