@@ -231,6 +231,8 @@ def can_delete(name, table, via, where):
     if via != "SQL" and not (where.is_simple() and table.kind.is_by_time and (
             table.kind.has_tags or not where.tags())):
         return False
+    if via == "PromQL" and where.start is not None and where.start == where.end:
+        return False  # its range includes the end, and so cannot be empty
     return where.suits(table) and (via != "PromQL" or name == "samples")
 
 
