@@ -340,6 +340,11 @@ class Judge:
     def explain_choice(self):
         """A warning of a later change, or of an earlier drop, needs one in the journal."""
         run = self.run
+        if self.position in run.midways:
+            # At the rate limit, the DELETE of a Race keeps the checkpoint before the UPDATE.
+            name = run.journal[self.position].step.table
+            run.told([name, self.live.find(self.source.tables[name].lineage)[0]],
+                     "^a later change has no checkpoint: update")
         for entry in run.journal[self.position + 1:]:
             for name, table in entry.before.tables.items():
                 if table != entry.after.tables.get(name) or name == getattr(
