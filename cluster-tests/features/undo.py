@@ -10,7 +10,7 @@ import re
 import restored
 from audit import AS_THEY_WERE, DIFFERING
 from changes import Delete, DropChunks, Expire, Truncate, Update, Write, note_announcements
-from definitions import Drop, begin_history
+from definitions import Drop, DropDatabase, begin_history
 from run import GAP, QUOTAS, Astray, index_of
 from step import Step, step
 
@@ -375,8 +375,19 @@ class Judge:
         earlier = list(changes_of(self.run.journal[:self.position], name, []))
         if self.statement.table and not contents(source) and any(
                 after is None and is_lasting(entry, before, after)
+                and not (self.undoes_loss_of_database() and self.offers_checkpoint_of(entry))
                 for entry, before, after in earlier[-1:]):
             self.run.report("an empty table is preferred to a dropped one", name, *facts)
+
+    def undoes_loss_of_database(self):
+        """DROP DATABASE is one change, which counts for each table if any has lost rows."""
+        return isinstance(self.run.journal[self.position].step, DropDatabase) and any(
+            map(contents, self.source.tables.values()))
+
+    def offers_checkpoint_of(self, entry):
+        end = min(later.index for later in self.run.journal if later.index > entry.index)
+        return any(entry.index < int(index) <= end for notice in self.reply.notices
+                   for index in re.findall(r"\d+", notice.partition("with one of:")[2]))
 
     def judge_database(self):
         run = self.run
