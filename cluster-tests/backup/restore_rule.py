@@ -452,6 +452,16 @@ class History(RuleCase):
             self.said(f'1 frozen buckets of "{name}" differ.* AS')
         self.assertEqual(self.counts(is_whole=False), {"a": 72, "b": 72})
 
+    def test_a_wider_bucket_with_too_few_rows_gets_a_gap(self):
+        self.sql(fill("b", 20), PURGE.format(3))
+        backup = self.saved()
+        self.sql(fill("b", 10), fill("b", 30), PURGE.format(3))
+        self.restore(backup)
+        self.assertEqual(self.counts(), {"a": 72, "b": 216})
+        self.sql("DROP TABLE t CASCADE", METERS, KEEP, fill("b", 10), fill("b", 30))
+        self.restore(backup)
+        self.assertEqual(self.counts(is_whole=False), {"a": 72, "b": 144})
+
     def test_lacking_measures_are_filled(self):
         backup = self.saved()
         for mistake, count in (f"{KEEP} EXCEPT (w)", 72), ("ALTER TABLE t DROP w", 48):

@@ -131,6 +131,23 @@ def clash(table, old, live):
     return any(then[key] != now[key] for key in then.keys() & now.keys())
 
 
+def leave_enclosed(outcome, live):
+    """A live bucket of history stays without a gap if its span and count allow that it has the
+    old rows. The audit cannot follow that while another bucket has a gap."""
+    table, source = outcome.table, outcome.source
+    then, now = (grouped(holder.rows, lambda row: (table.kind.has_tags and row.job,
+                                                   floor(row.time, table.history.width)))
+                 for holder in (source.history, live))
+    left = set()
+    for key in then.keys() & now.keys():
+        old, new = (sorted(row.time for row in rows[key]) for rows in (then, now))
+        if new[0] <= old[0] and old[-1] <= new[-1] and (
+                len(new) >= len(old) + (new[0] < old[0]) + (old[-1] < new[-1])):
+            left |= {(row.id, row.key) for row in then[key]}
+    left -= {(row.id, row.key) for row in live.rows + source.rows}
+    table.history.rows = [row for row in table.history.rows if (row.id, row.key) not in left]
+
+
 def merged(source, live, taken_views):
     """Returns None if the live table cannot take the old rows."""
     table = live.copy()

@@ -332,6 +332,8 @@ class Judge:
                 is_short |= run.told([key], "stored but not counted")
             if live and key in olds and restored.clash(table, olds[key], lives.get(key, live)):
                 is_short |= run.told([key], DIFFERING)
+                if summary is table.history and run.told([key], DIFFERING):
+                    restored.leave_enclosed(outcome, lives.get(key, live))
             if is_short and summary is table.history:
                 summary.announced |= {"rows"}
             if live and key not in lives and any(r.time < summary.frozen_until for r in live.rows):

@@ -79,6 +79,21 @@ static bool counts_old_inputs(struct view_restore *k, struct bucket_words live, 
            convert(k, &k->old_inputs, &b) && agree(k, live, b);
 }
 
+/* Whether 'live' may count all rows of 'old'. Each end of its span that lies beyond the old span is
+ * one more row. */
+static bool may_include(const struct rollup_definition *d, struct bucket_words live,
+                        struct bucket_words old)
+{
+    const struct time_range now = bucket_row_span(d, live);
+    const struct time_range then = bucket_row_span(d, old);
+    uint64_t count_min = old.words[LEVEL_WORD_ROWS];
+    if (live.words[LEVEL_WORD_TIMES] == live.words[LEVEL_WORD_ROWS]) {
+        count_min += (now.first < then.first ? 1U : 0U) + (then.last < now.last ? 1U : 0U);
+    }
+    return now.first <= then.first && then.last <= now.last &&
+           live.words[LEVEL_WORD_ROWS] >= count_min;
+}
+
 /* For two different buckets of history. False: they may share rows. */
 static bool add_up(struct view_restore *k, struct bucket_words live, struct bucket_words *b)
 {
@@ -92,7 +107,7 @@ static bool add_up(struct view_restore *k, struct bucket_words live, struct buck
         gap_copy_note(&k->gaps.copied, k->map.live, live.start);
         return true;
     }
-    if (then.first < now.first || now.last < then.last || bucket_merge(&k->merges[0], d, live, b)) {
+    if (!may_include(d, live, *b) || bucket_merge(&k->merges[0], d, live, b)) {
         gap_copy_note(&k->gaps.lacking, k->map.live, live.start);
     }
     return false;
