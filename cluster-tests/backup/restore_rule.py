@@ -94,6 +94,14 @@ class Identity(RuleCase):
         self.said('a later change needs FROM CHECKPOINT.*"u"')
         self.assertEqual(self.restore("TABLE u"), {"u": (True, 1, 0)})
 
+    def test_a_later_delete_under_another_name_is_reported(self):
+        self.sql(*PAIRS)
+        self.mistake("TRUNCATE t")
+        self.sql("INSERT INTO t VALUES (99)", "ALTER TABLE t RENAME TO u")
+        self.mistake("DELETE FROM u")
+        self.restore("TABLE t")
+        self.said('a later change needs FROM CHECKPOINT.*"u"')
+
     def test_columns_are_followed_through_renames_and_rewrites(self):
         self.sql(*PAIRS, "CREATE VIEW v AS SELECT DISTINCT a FROM t", "CREATE INDEX i ON t (a)")
         backup = self.saved()

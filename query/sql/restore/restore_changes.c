@@ -14,6 +14,7 @@ struct account {
     struct restorer *r;
     const struct kept_checkpoint *chosen;
     const struct table *dropped; /* the old relation that is meant, if it is gone; or NULL */
+    const struct table *renamed; /* the live one, if the statement uses its former name; or NULL */
 };
 
 bool restore_names_object(const struct restorer *r, const struct kept_cause *cause)
@@ -120,6 +121,13 @@ static bool concerns(const struct account *a, const struct kept_cause *c)
            (a->dropped != NULL && c->relation_id == table_relation_id(a->dropped));
 }
 
+static bool is_worth_warning(const struct account *a, const struct kept_cause *c)
+{
+    return concerns(a, c) ||
+           (a->renamed != NULL && (c->relation_id == table_relation_id(a->renamed) ||
+                                   c->relation_id == table_lineage(a->renamed)));
+}
+
 /* A peer may have released a checkpoint that this node keeps. */
 static bool is_kept_here(const struct restorer *r, const struct kept_cause *c)
 {
@@ -138,7 +146,7 @@ static void collect_uncovered(const struct account *a, const struct kept_causes 
     for (size_t i = 0; i < all->count; i++) {
         const struct kept_cause *c = &all->items[i];
         if (c->index <= a->chosen->index || restore_was_empty(c) ||
-            (c->database[0] != '\0' && (!concerns(a, c) || is_kept_here(a->r, c)))) {
+            (c->database[0] != '\0' && (!is_worth_warning(a, c) || is_kept_here(a->r, c)))) {
             continue;
         }
         struct kept_cause *like = kept_causes_find(out, c);
@@ -243,7 +251,7 @@ static void warn_of_later_checkpoints(const struct account *a)
             const struct kept_cause *c = &k->causes.items[i];
             /* The rows of an expiry are read from the later checkpoints anyway. */
             bool is_read = c->kind == KEPT_EXPIRY && restore_precedes_shortening(a->r);
-            if (concerns(a, c) && !restore_was_empty(c) && !is_read && count++ < TOLD_MAX) {
+            if (is_worth_warning(a, c) && !restore_was_empty(c) && !is_read && count++ < TOLD_MAX) {
                 RESTORE_WARN(a->r, "a later change needs FROM CHECKPOINT %" PRIu64 ": %s", k->index,
                              change_text(a, c, k->index));
             }
@@ -307,7 +315,9 @@ void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *
     struct account a = {.r = r, .chosen = k};
     const struct table *old =
         restore_is_of_database(r) ? NULL : restore_find_named(r, r->source.catalog);
-    a.dropped = old != NULL && restore_find_heir(r, old) == NULL ? old : NULL;
+    const struct table *heir = old != NULL ? restore_find_heir(r, old) : NULL;
+    a.dropped = heir == NULL ? old : NULL;
+    a.renamed = r->relation_id == 0 ? heir : NULL;
     if (r->relation_id == 0 && !restore_is_copy(r) && !check_last_name(&a)) {
         return;
     }
