@@ -10,6 +10,7 @@ import socket
 import struct
 
 import fixture
+from harness import web
 
 fixture.need_modules("psycopg")
 import psycopg  # noqa: E402
@@ -84,6 +85,9 @@ class Routing(fixture.ClientTest):
             self.addCleanup(process.send_signal, signal.SIGCONT)
         self.cluster.wait("read-only", lambda: connection.execute(STATE).fetchone() == (True, "on"))
         self.assertEqual(connection.info.parameter_status("in_hot_standby"), "on")
+        self.cluster.wait("the start of an election", lambda: not web.metrics(
+            self.cluster.https[self.node])["tidemark_has_leader"])
+        self.assertEqual(connection.execute(STATE).fetchone(), (True, "on"))
         with self.assertRaisesRegex(psycopg.OperationalError, "session is read-only"):
             self.connect(self.port, target_session_attrs="read-write")
         stale = self.connect(self.port, dbname=self.database, options="-c stale_reads=on")

@@ -27,6 +27,19 @@ bool member_was_member_before(const struct member *m)
            (own->start_counter > 1 && configuration_find(&m->committed, own->directory_id) != NULL);
 }
 
+/* A node names its last leader until it starts an election, which only a voter does. */
+bool member_has_lost_leader(const struct member *m)
+{
+    if (m->replica == NULL || member_is_leader(m)) {
+        return false;
+    }
+    uint64_t leader = replica_status(m->replica).leader;
+    if (leader == 0) {
+        return m->forwarder.has_lost_leader;
+    }
+    return !member_peer_connected(m, leader) && member_age_ms(m) >= MEMBER_CUT_OFF_MS;
+}
+
 bool member_is_cut_off(const struct member *m)
 {
     if (member_is_fenced(m)) {
@@ -41,9 +54,6 @@ bool member_is_cut_off(const struct member *m)
     if (m->replica == NULL || member_is_leader(m)) {
         return false;
     }
-    /* A node that does not vote starts no election, so it may still name its last leader. */
-    uint64_t leader = replica_status(m->replica).leader;
-    bool lost =
-        leader != 0 && !member_peer_connected(m, leader) && member_age_ms(m) >= MEMBER_CUT_OFF_MS;
-    return lost || configuration_find(&m->configuration, member_hard(m)->directory_id) == NULL;
+    return member_has_lost_leader(m) ||
+           configuration_find(&m->configuration, member_hard(m)->directory_id) == NULL;
 }

@@ -22,6 +22,8 @@ bool member_was_member_before(const struct member *m);
 /* The node cannot pass writes to a leader: it is not a member, or it has had no leader for
  * MEMBER_CUT_OFF_MS. Or it cannot apply them, because it waits for the object store. */
 bool member_is_cut_off(const struct member *m);
+/* Whether the last known leader is disconnected, and has been silent for MEMBER_CUT_OFF_MS. */
+bool member_has_lost_leader(const struct member *m);
 
 /* While the apply lane is busy with a large change, returns a read view at the applied index, just
  * before that change. Otherwise returns NULL. The view is borrowed until control returns to the

@@ -3,6 +3,7 @@
  * peer. Serves the same requests from other nodes. */
 #include "node/member/commit/member_forward.h"
 
+#include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
@@ -644,6 +645,7 @@ void member_leader_tick(struct member *m)
     give_up_former_leader(m);
     member_handover_tick(m);
     member_uploads_drop(&m->forwarder.uploads, 0, m->now_ms);
+    m->forwarder.has_lost_leader = member_has_lost_leader(m);
     bool known = m->replica != NULL && replica_status(m->replica).leader != 0;
     if (known || m->state == MEMBER_STANDALONE) {
         m->forwarder.leader_seen_ms = m->now_ms;

@@ -34,6 +34,7 @@ struct member_forwarder {
     struct request_list cancels;
     struct member_uploads uploads; /* large transactions that are partly received from followers */
     uint64_t leader_seen_ms;       /* when a leader was last known */
+    bool has_lost_leader;          /* member_has_lost_leader() at the last tick */
     /* Ring buffer of the latest commands received, to detect duplicates. */
     struct forward_id received[MEMBER_TOKENS_KEPT];
     size_t received_next;
