@@ -100,7 +100,9 @@ class TableAudit:
             until = summaries[name]["frozen_until"]
             summary.frozen_until = NEVER if until is None else until
         if table.history:
-            self.compare("history", table.history, self.read_history(),
+            if (read := self.read_history()) is None:
+                self.note_doubts()
+            self.compare("history", table.history, read,
                          [t and t.history for t in (self.old, *self.sources)])
         for name, view in table.views.items():
             self.compare("view", view, self.read_view(name, view),
@@ -141,7 +143,7 @@ class TableAudit:
 
     # --- summaries: each reader returns the measures that it has read, and totals by bucket ---
 
-    def read_history(self):
+    def read_history(self, clause=""):
         """Leaves out the measures for which a query warns. reads.py judges those warnings."""
         table, history = self.table, self.table.history
 
@@ -151,7 +153,7 @@ class TableAudit:
             return self.ask(
                 f"SELECT {'job' if table.kind.has_tags else 'NULL'},"
                 f" time_bucket('{history.width} seconds', time), count(*){values}"
-                f" FROM {self.name} GROUP BY {'1, 2' if table.kind.has_tags else '2'}")
+                f" FROM {self.name}{clause} GROUP BY {'1, 2' if table.kind.has_tags else '2'}")
         columns = dict.fromkeys(table.columns, SUMS)
         if (reply := read(columns)).warnings:
             columns = {name: measures for name in columns for measures in (ENDS, SUMS)
@@ -237,6 +239,27 @@ class TableAudit:
         update = getattr(self.run.step, "update", self.run.step)
         return getattr(update, "field", None) == "job" and update.value == job
 
+    def clause_of(self, job, start):
+        """Selects one bucket of history."""
+        return (f" WHERE time >= '{timestamp(start)}'"
+                f" AND time < '{timestamp(start + self.table.history.width)}'"
+                + f" AND job = '{job}'" * bool(job))
+
+    def note_doubts(self):
+        """A gap elsewhere keeps the audit from reading the whole history. So this reads each
+        frozen bucket whose stored rows have changed, and notes those that miscount and say so."""
+        table, history = self.table, self.table.history
+        if not self.old or "repeats" not in history.announced:
+            return
+        wanted, stored, stored_before = (grouped(holder.rows, lambda row: (
+            row.job if table.kind.has_tags else None, floor(row.time, history.width)))
+            for holder in (history, table, self.old))
+        for key, rows in stored.items():
+            if key[1] < history.frozen_until and rows != stored_before.get(key):
+                measures, found = self.read_history(self.clause_of(*key)) or ({}, {})
+                if found.get(key) != totals(wanted.get(key, []), measures):
+                    self.is_in_doubt(*key)
+
     def is_in_doubt(self, job, start):
         """Whether a query of this bucket warns of possible repeats. That is no excuse for the
         first rows that are written into it."""
@@ -249,9 +272,7 @@ class TableAudit:
                 "Write" in self.run.facts and is_stored(self.table) and not is_stored(self.old)
                 and (job, start) not in history.doubted):
             return False
-        reply = self.run.ask(f"SELECT count(*) FROM {self.name} WHERE time >= '{timestamp(start)}'"
-                             f" AND time < '{timestamp(start + history.width)}'"
-                             + f" AND job = '{job}'" * bool(job), 1)
+        reply = self.run.ask(f"SELECT count(*) FROM {self.name}{self.clause_of(job, start)}", 1)
         warns = any(re.search(DOUBT, text) for text in reply.warnings)
         history.doubted |= {(job, start)} if warns else set()
         return warns
