@@ -277,7 +277,8 @@ class Judge:
         run.sources[name] = [outcome.source], facts
         if not self.statement.new:
             self.check_later_rows(name, source)
-        elif "since Expire" in facts:
+        elif any(isinstance(entry.step, Expire)  # also of a table that was created again
+                 for entry, *_ in self.changes_since(self.statement.table, source)):
             run.told(words="the copy lacks any rows that arrived under the shorter retention")
         if live and (live.has_sites, live.kind.constants) != (
                 source.has_sites, source.kind.constants):
