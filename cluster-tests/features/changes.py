@@ -354,8 +354,10 @@ class Update(Step):
             lineage = table.columns[self.field].lineage
             return row.having(lineage, row.values.get(lineage) and row.values[lineage] + self.value)
         # History without tags has no jobs, so the audit cannot see that expired rows keep theirs.
-        staying = {(row.id, row.job) for row in table.expired()
-                   if self.field == "job" and not table.kind.has_tags}
+        # The same holds for their values of an excepted column, which RESTORE can bring back.
+        is_unseen = not table.kind.has_tags if self.field == "job" else (
+            table.history and table.columns[self.field].lineage in table.history.excepted)
+        staying = {(row.id, row.job) for row in table.expired() if is_unseen}
         for holder in (table, *table.summaries()):
             holder.rows = [updated(row) if selects(row) and not (
                 holder is table.history and (row.id, row.job) in staying) else row
