@@ -78,6 +78,10 @@ class Routing(fixture.ClientTest):
             self.assertEqual(connection.execute("SELECT 1").fetchone(), (1,))
 
     def test_a_node_without_a_leader_is_read_only_until_one_is_back(self):
+        # The node is then cut off before it starts an election.
+        self.cluster.run("settings", "set", "raft.election_timeout", "8s")
+        self.addCleanup(self.cluster.run, "settings", "set", "raft.election_timeout", "5s")
+        self.assertEqual(self.query("SELECT count(*) FROM readings"), "4")  # it has the setting
         connection = self.connect(self.port, dbname=self.database)
         others = [p for i, p in enumerate(self.cluster.processes) if i != self.node]
         for process in others:
