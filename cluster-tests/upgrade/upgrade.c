@@ -522,7 +522,7 @@ TEST(upgrade, only_a_new_standalone_node_starts_at_the_newest_version)
         const char *flag;
         unsigned version;
     } cases[] = {
-        {false, "--wal-level=off", 5},          {false, "--wal-level=byrl", 5},
+        {false, "--wal-level=off", 6},          {false, "--wal-level=byrl", 6},
         {false, "--test-cluster-version=1", 1}, {true, "--wal-level=flush", 1},
         {true, "--wal-level=byrl", 1},
     };

@@ -13,6 +13,7 @@ import unittest
 import psycopg
 
 from harness import SqlCluster, take_programs
+from harness.messages import take_varint
 from harness.upgrade_cluster import SMALL_LOGS, released
 
 NEW = take_programs()
@@ -33,6 +34,17 @@ STATES = VIEW.format("states", "count(*), max(i % 3)")
 KEEP = "ALTER TABLE t KEEP ROWS FOR 100y, 2h FOR 200y, 1d FOREVER"
 LEVELS = ['"t@2h"', '"t@1d"']
 DROP_ROWS = "SELECT drop_chunks('t', timestamptz '2020-{}Z')"
+GAP_FORMAT, CENSUS_FORMAT, CENSUS_HEAD_SIZE = 0x47, 0x43, 17
+
+
+def only_buckets(rows):
+    """An export of cluster version 6 also has censuses (dump_census.h) and records of gaps."""
+    for (record,) in rows:
+        if record[0] == CENSUS_FORMAT:
+            size, at = take_varint(record, CENSUS_HEAD_SIZE)
+            record = record[at + size:]
+        if record[0] != GAP_FORMAT:
+            yield (record,)
 
 
 class Buckets(unittest.TestCase):
@@ -57,10 +69,13 @@ class Buckets(unittest.TestCase):
         """Returns the rows of the last statement."""
         for text in statements:
             results = []
-            for _, connection, backup in self.nodes:
+            for cluster, connection, backup in self.nodes:
                 self.warnings = []
                 cursor = connection.execute(text.replace("BACKUP", f"BACKUP '{backup}'"))
-                results.append((cursor.fetchall() if cursor.description else [], self.warnings))
+                rows = cursor.fetchall() if cursor.description else []
+                if cluster.programs == NEW and text.startswith("SELECT * FROM export_buckets"):
+                    rows = list(only_buckets(rows))
+                results.append((rows, self.warnings))
             self.assertTrue(results[0] == results[1], f"{text}: {[str(r)[:400] for r in results]}")
         return results[0][0]
 
