@@ -8,7 +8,7 @@ import contextlib
 
 import clients
 from changes import SITES, keep_clause
-from model import DAY, DAYS, Row, floor, new_id, timestamp
+from model import DAY, DAYS, STALE, Row, floor, new_id, timestamp
 from step import JOBS, SLOT, SLOTS_PER_DAY, Step, step
 
 
@@ -55,14 +55,17 @@ class Copy:
 
     def judge(self, own=()):
         """A bucket may be wrong only if its query warns. A warning needs a bucket with rows from
-        both sides, or an original that has a gap."""
+        both sides, or an original that has a gap. The original hides a gap of an announced change
+        while none of its parts spans those times, but the copy has other parts."""
         history, has_tags = self.table.history, self.table.kind.has_tags
         query = (f"SELECT {'job' if has_tags else 'NULL'},"
                  f" time_bucket('{history.width} seconds', time), count(*) FROM {self.name}"
                  f" {{}} GROUP BY {'1, 2' if has_tags else '2'}").format
         reply, ours, theirs = self.sql(query("")), self.counts(own), self.counts(history.rows)
-        if reply.warnings and not ours & theirs and not self.run.ask(query("")).warnings:
-            self.run.report("a needless warning", reply.warnings[0])
+        warnings = [text for text in reply.warnings
+                    if not (STALE in text and "changes" in history.announced)]
+        if warnings and not ours & theirs and not self.run.ask(query("")).warnings:
+            self.run.report("a needless warning", warnings[0])
         found, wanted = {(job, start): n for job, start, n in reply.rows}, ours + theirs
         for job, start in sorted(key for key in {*found, *wanted} if found.get(key) != wanted[key]):
             where = (f"WHERE time >= '{timestamp(start)}' AND time <"
