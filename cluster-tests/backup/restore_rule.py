@@ -99,8 +99,9 @@ class Identity(RuleCase):
         self.mistake("TRUNCATE t")
         self.sql("INSERT INTO t VALUES (99)", "ALTER TABLE t RENAME TO u")
         self.mistake("DELETE FROM u")
-        self.restore("TABLE t")
-        self.said('a later change needs FROM CHECKPOINT.*"u"')
+        for _ in range(2):  # the second run finds the table that the first has created
+            self.restore("TABLE t")
+            self.said('a later change needs FROM CHECKPOINT.*"u"')
 
     def test_columns_are_followed_through_renames_and_rewrites(self):
         self.sql(*PAIRS, "CREATE VIEW v AS SELECT DISTINCT a FROM t", "CREATE INDEX i ON t (a)")
@@ -469,6 +470,16 @@ class History(RuleCase):
         self.sql("DROP TABLE t CASCADE", METERS, KEEP, fill("b", 10), fill("b", 30))
         self.restore(backup)
         self.assertEqual(self.counts(is_whole=False), {"a": 72, "b": 144})
+
+    def test_a_later_restore_keeps_the_gap_of_unmerged_buckets(self):
+        self.sql(fill("a", 20), PURGE.format(3))
+        old = self.saved()
+        self.sql("DROP TABLE t CASCADE", METERS, KEEP, fill("a"))
+        new = f"{self.backups}/{self.database}-new"
+        self.cluster.run("--timeout=60s", "backup", new)
+        for backup in old, f"TABLE t FROM BACKUP '{new}'":
+            self.restore(backup)
+            self.assertEqual(self.counts(is_whole=False), {"a": 72})
 
     def test_lacking_measures_are_filled(self):
         backup = self.saved()

@@ -36,6 +36,19 @@ static int64_t compare_series(const struct table *view, struct bucket_walk *stor
     }
 }
 
+/* Unfreezing closes gaps. But where an earlier statement could not merge old buckets, the rows lack
+ * the same data as the history. Returns the end of those buckets, or 'first' if that is later. */
+static int64_t skip_unmerged(const struct rollup_state *s, int64_t first)
+{
+    for (size_t i = 0; i < s->coverage.count; i++) {
+        const struct rollup_gap *gap = &s->coverage.gaps[i];
+        if (gap->cause == GAP_RESTORED || gap->cause == GAP_SEVERAL) {
+            first = later(first, gap->times.last < s->frozen ? gap->times.last + 1 : s->frozen);
+        }
+    }
+    return rollup_round_up(&s->scale, first);
+}
+
 /* Returns the time from which all frozen buckets equal their rows. */
 static int64_t find_complete(struct restorer *r, const struct tsdb_view *v,
                              const struct table *view, int64_t first)
@@ -106,8 +119,9 @@ bool restore_unfreeze(struct restorer *r, const struct restore_item *item)
     int64_t wanted = rollup_round_up(
         &s->scale, later(item->frozen_min, later(view->time_floor, input->time_floor)));
     if (wanted < s->frozen) {
+        int64_t first = table_is_history(view) ? skip_unmerged(s, wanted) : wanted;
         const struct rollup_change change = {.action = ROLLUP_UNFREEZE,
-                                             .first = find_complete(r, v, view, wanted),
+                                             .first = find_complete(r, v, view, first),
                                              .last = s->frozen - 1,
                                              .index = v->index};
         if (!sql_failed(r->x->context) &&
