@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "node/member/checkpoint/member_erasure.h"
+#include "node/member/checkpoint/member_truncate.h"
 #include "node/member/member_invariants.h"
 #include "proto/wire.h"
 #include "sim/clock_leaps.h"
@@ -166,16 +167,37 @@ static void check_cut(struct node *n, const struct member_status *s)
     }
 }
 
+/* Whether a hole must wait for its truncation. Rule C1 needs a node that has the entry. The others
+ * may have truncated it, while this node keeps it among its trailing entries. */
+static bool awaits_truncation(const struct node *n, const struct member_status *s,
+                              const struct wal_hole *hole)
+{
+    const struct world *w = n->world;
+    uint64_t keep = w->log_keep != 0 ? w->log_keep : MEMBER_TRAILING_ENTRIES;
+    bool awaits = !hole->unknown && hole->index <= s->checkpoint_index &&
+                  hole->index + keep > s->checkpoint_index;
+    for (size_t i = 0; i < w->node_count && awaits; i++) {
+        const struct node *other = &w->nodes[i];
+        const struct wal *log = other->up ? storage_wal(other->storage, STORAGE_RAFT) : NULL;
+        awaits = other == n || (log != NULL && wal_index_first(log) > hole->index);
+    }
+    return awaits;
+}
+
 /* Whether the node's scrubber has made a full pass since the injected corruption, and no repair is
  * pending. */
 static bool is_read_anew(struct node *n, const struct member_status *s)
 {
     enum { ROUNDS = 2 }; /* the first round began before the corruption */
-    size_t holes = 0;
-    (void)wal_holes(storage_wal(n->storage, STORAGE_RAFT), &holes);
+    size_t count = 0;
+    const struct wal_hole *holes = wal_holes(storage_wal(n->storage, STORAGE_RAFT), &count);
+    for (size_t i = 0; i < count; i++) {
+        if (!awaits_truncation(n, s, &holes[i])) {
+            return false;
+        }
+    }
     return s->damage.rounds_logs >= n->hurt_rounds_logs + ROUNDS &&
-           s->damage.rounds_parts >= n->hurt_rounds_parts + ROUNDS &&
-           s->damage.parts_waiting == 0 && holes == 0;
+           s->damage.rounds_parts >= n->hurt_rounds_parts + ROUNDS && s->damage.parts_waiting == 0;
 }
 
 static void note_repaired(struct node *n, const struct member_status *s)
