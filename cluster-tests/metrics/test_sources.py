@@ -167,6 +167,13 @@ class Sources(unittest.TestCase):
         self.assertEqual([bool(self.export(body)) for body in hosts], [False, False, True, True])
         self.assertEqual(self.account(), ["samples|replaced|2", "samples|resources_share_series|4"])
 
+    def test_points_that_differ_only_in_a_replaced_attribute_are_reported(self):
+        def warnings(resource):
+            return [bool(self.export(gauge(resource, 10 * i, 1, job=job)))
+                    for i, job in enumerate("aba")]
+        self.assertEqual(warnings({}), [False] * 3)
+        self.assertEqual(warnings({"service.name": "shop"}), [False, False, True])
+
     def test_resources_that_replace_each_other_in_a_large_batch_are_counted(self):
         self.post(OTLP, b"".join(gauge({"host.name": host}, 0, host, path=f"{i:05000}")
                                  for host in (1, 2) for i in range(400)))

@@ -159,11 +159,26 @@ static int compare_with_name(const void *name, const void *label)
     return bytes_compare(*(const struct bytes *)name, ((const struct otlp_label *)label)->name);
 }
 
-static bool has_label(const struct otlp_labels *l, struct bytes name)
+/* Returns an empty value if there is no such label. */
+static struct bytes find_value(const struct otlp_labels *l, struct bytes name)
 {
     const struct otlp_label *found =
         l->count > 0 ? bsearch(&name, l->items, l->count, sizeof *found, compare_with_name) : NULL;
-    return found != NULL && found->value.size > 0;
+    return found != NULL ? found->value : bytes_str("");
+}
+
+static uint64_t hash_of_replaced(const struct otlp_labels *point, enum metric_tag tag,
+                                 struct bytes own)
+{
+    struct bytes value = find_value(point, bytes_str(metric_tag_name(tag)));
+    return own.size > 0 && value.size > 0 && !bytes_equal(value, own) ? hash64(value) : 0;
+}
+
+uint64_t otlp_labels_hash_replaced(const struct otlp_labels *point,
+                                   const struct otlp_labels *resource)
+{
+    return hash_of_replaced(point, METRIC_TAG_JOB, resource->job) ^
+           (hash_of_replaced(point, METRIC_TAG_INSTANCE, resource->instance) << 1);
 }
 
 static void add_unless_own(const struct otlp_label *label, const struct metric_label *own,
@@ -188,7 +203,7 @@ void otlp_labels_begin_series(const struct otlp_labels *l, const struct metric_l
         add_unless_own(&l->items[i], own, own_count, w);
     }
     for (size_t i = 0; i < inherited_count; i++) {
-        if (!has_label(l, l->inherited->items[i].name)) {
+        if (find_value(l, l->inherited->items[i].name).size == 0) {
             add_unless_own(&l->inherited->items[i], own, own_count, w);
         }
     }

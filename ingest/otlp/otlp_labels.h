@@ -38,6 +38,10 @@ MUST_CHECK enum err_code otlp_labels_read(struct otlp_labels *l, struct bytes me
                                           uint32_t field, bool is_resource, struct err *e);
 /* Returns a hash of the labels that does not depend on the order of the attributes. */
 uint64_t otlp_labels_hash(const struct otlp_labels *l);
+/* Returns a hash of the point's attributes "job" and "instance" where the resource replaces them by
+ * other values, or 0. */
+uint64_t otlp_labels_hash_replaced(const struct otlp_labels *point,
+                                   const struct otlp_labels *resource);
 /* Begins a series with the labels of 'l' and 'own'. A label in 'own' that has a value overrides the
  * label of the same name in 'l'. */
 void otlp_labels_begin_series(const struct otlp_labels *l, const struct metric_label *own,

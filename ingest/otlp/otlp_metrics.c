@@ -44,6 +44,7 @@ struct fields {
 struct reading {
     struct metric_write *write;
     struct otlp_labels resource, promoted, point;
+    uint64_t resource_hash;
     int64_t time_first_ms, time_last_ms; /* time range of the current resource's points */
     struct buf name, unit, full_name, bound;
     /* Why all points of the current metric are dropped; ERR_OK: they are accepted. */
@@ -258,7 +259,15 @@ static bool read_point(struct reading *r, const struct kind *kind, struct bytes 
     r->is_stale = (get_uint(&p, kind->flags) & FLAG_NO_VALUE) != 0;
     r->time_first_ms = r->time_ms < r->time_first_ms ? r->time_ms : r->time_first_ms;
     r->time_last_ms = r->time_ms > r->time_last_ms ? r->time_ms : r->time_last_ms;
-    return kind->read(r, &p) && !p.cursor.bad;
+    size_t first_sample = r->write->tables[METRIC_TABLE_SAMPLES].count;
+    size_t first_histogram = r->write->tables[METRIC_TABLE_HISTOGRAMS].count;
+    if (!kind->read(r, &p) || p.cursor.bad) {
+        return false;
+    }
+    uint64_t hash = r->resource_hash ^ otlp_labels_hash_replaced(&r->point, &r->resource);
+    otlp_sharing_check(r->write, METRIC_TABLE_SAMPLES, first_sample, hash);
+    otlp_sharing_check(r->write, METRIC_TABLE_HISTOGRAMS, first_histogram, hash);
+    return true;
 }
 
 /* --- metrics and resources --- */
@@ -351,9 +360,8 @@ static bool read_resource(struct reading *r, struct bytes message)
         code = otlp_labels_read(&r->promoted, get_bytes(&m, RESOURCE), RESOURCE_ATTRIBUTES, false,
                                 &rejection);
     }
-    size_t first_sample = r->write->tables[METRIC_TABLE_SAMPLES].count;
-    size_t first_histogram = r->write->tables[METRIC_TABLE_HISTOGRAMS].count;
     bool is_fine = code != ERR_CORRUPT && !m.cursor.bad;
+    r->resource_hash = code == ERR_OK ? otlp_labels_hash(&r->resource) : 0;
     r->time_first_ms = INT64_MAX;
     r->time_last_ms = 0;
     struct cursor scopes = cursor_of(message);
@@ -365,9 +373,6 @@ static bool read_resource(struct reading *r, struct bytes message)
         is_fine = is_fine && !metrics.bad;
     }
     if (is_fine) {
-        uint64_t hash = otlp_labels_hash(&r->resource);
-        otlp_sharing_check(r->write, METRIC_TABLE_SAMPLES, first_sample, hash);
-        otlp_sharing_check(r->write, METRIC_TABLE_HISTOGRAMS, first_histogram, hash);
         add_target_info(r);
     }
     return is_fine && !scopes.bad && metric_write_charge(r->write, 0);

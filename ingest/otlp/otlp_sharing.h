@@ -4,7 +4,8 @@
  *
  * One change of a series' resource is a restart, which gives a new process.pid, for example. The
  * series is shared if the resources overlap in time, if the former one returns, or if the resource
- * changes with two samples in a row. */
+ * changes with two samples in a row. Points also count as different resources if they differ in
+ * an attribute that their resource replaces. */
 #ifndef TIDEMARK_TSDB_METRICS_OTLP_SHARING_H
 #define TIDEMARK_TSDB_METRICS_OTLP_SHARING_H
 

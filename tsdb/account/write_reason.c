@@ -91,7 +91,8 @@ static const struct write_reason_info reasons[WRITE_REASON_COUNT] = {
         {"resources_share_series", WRITE_OUTCOME_DOUBTFUL,
          "Different OTLP resources fill one series. Give each sender its own service.instance.id, "
          "or make the attributes that differ into labels, with a header such as tidemark-promote: "
-         "host.name,k8s.pod.name."},
+         "host.name,k8s.pod.name. Rename a point's attribute job or instance, which the resource "
+         "replaces."},
 
     [WRITE_REASON_PAIR_DIFFERS] =
         {"pair_differs", WRITE_OUTCOME_DOUBTFUL,
