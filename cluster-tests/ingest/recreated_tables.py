@@ -63,7 +63,7 @@ class Recreated(unittest.TestCase):
         self.write("m v=1,u=10 1")
         folder = self.export()
         self.recreate("m v=2,w=20 2")
-        self.node.run("import", folder, "--table=d.m")
+        self.assertIn('"u" goes into "w"', self.node.run("import", folder, "--table=d.m").stderr)
         self.assertCountEqual(self.sql("SELECT v, w FROM m"), ["1,10", "2,20"])
         self.recreate("m w=20,v=2 2")
         self.check_refused('"v" in another position', "import", folder, "--table=d.m")
@@ -73,6 +73,31 @@ class Recreated(unittest.TestCase):
         folder = self.export()
         self.recreate('m s="x" 2', "m,s=a v=3 3")
         self.check_refused('the tag "s" as "s_tag"', "import", folder, "--data-only")
+
+    def test_an_import_fills_a_table_that_has_gained_fields(self):
+        self.write("m,h=a v=1 1")
+        folder = self.export()
+        self.recreate("m,g=x,h=a u=20,v=2 2")
+        self.node.run("import", folder, "--table=d.m")
+        self.assertCountEqual(self.sql("SELECT h, g, v, u FROM m"), ["a,,1,", "a,x,2,20"])
+
+    def test_a_tag_may_become_a_field_only_if_no_row_is_lost(self):
+        self.write("m,s=a v=1 1", "m,s=b v=2 2")
+        apart = self.export()
+        self.write("m,s=b v=3 1")
+        colliding = self.export()
+        for option in "--table=d.m", "--data-only":
+            self.recreate('m s="x",v=4 4')
+            self.check_refused("would replace each other", "import", colliding, option)
+            self.node.run("import", apart, option)
+            self.assertCountEqual(self.sql("SELECT s, v FROM m"), ["a,1", "b,2", "x,4"])
+
+    def test_an_import_does_not_swap_fields_that_differ_in_a_suffix(self):
+        self.write("m,s=a s=1,s_field=100 1")
+        folder = self.export()
+        self.recreate("m,s=a s_field=101 2", "m,s=a s=2 3")
+        for option in "--table=d.m", "--data-only":
+            self.check_refused("is written as", "import", folder, option)
 
     def test_restore_does_not_split_a_tag(self):
         self.write("m s=1 1", "m,s=a v=2 2")

@@ -40,6 +40,13 @@ struct written_name written_name_of(struct table_field f)
     return (struct written_name){0};
 }
 
+bool written_names_differ(struct table_field a, struct table_field b)
+{
+    size_t a_size = written_name_of(a).size;
+    size_t b_size = written_name_of(b).size;
+    return a_size > 0 && b_size > 0 && a_size != b_size;
+}
+
 const char *written_name_find(const struct table *t, bool is_tag, struct bytes written)
 {
     size_t count = is_tag ? t->tag_count : t->column_count;

@@ -17,6 +17,8 @@ struct written_name {
 };
 
 struct written_name written_name_of(struct table_field f);
+/* Whether two fields of one stored name are known to have different written names. */
+bool written_names_differ(struct table_field a, struct table_field b);
 /* Returns the stored name of the tag or column that is recorded as 'written', or NULL. */
 const char *written_name_find(const struct table *t, bool is_tag, struct bytes written);
 /* Returns a comment for 'f' that starts with 'text', which may be NULL, and records 'name'. The

@@ -29,14 +29,6 @@ static bool find_kin(const struct restorer *r, const struct table *t, struct tab
     return false;
 }
 
-/* Whether two fields of one stored name are known to have different written names. */
-static bool are_written_apart(struct table_field a, struct table_field b)
-{
-    size_t a_size = written_name_of(a).size;
-    size_t b_size = written_name_of(b).size;
-    return a_size > 0 && b_size > 0 && a_size != b_size;
-}
-
 bool field_map_find(const struct restorer *r, const struct table *old, struct table_field f,
                     const struct table *live, struct stored_index *out)
 {
@@ -49,7 +41,7 @@ bool field_map_find(const struct restorer *r, const struct table *old, struct ta
         return true;
     }
     return table_find_field(live, bytes_str(f.name), out) &&
-           !are_written_apart(f, table_field(live, *out)) &&
+           !written_names_differ(f, table_field(live, *out)) &&
            !find_kin(r, live, table_field(live, *out), old, &rival);
 }
 

@@ -123,9 +123,8 @@ static bool concerns(const struct account *a, const struct kept_cause *c)
 
 static bool is_worth_warning(const struct account *a, const struct kept_cause *c)
 {
-    return concerns(a, c) ||
-           (a->heir != NULL && (c->relation_id == table_relation_id(a->heir) ||
-                                c->relation_id == table_lineage(a->heir)));
+    return concerns(a, c) || (a->heir != NULL && (c->relation_id == table_relation_id(a->heir) ||
+                                                  c->relation_id == table_lineage(a->heir)));
 }
 
 /* A peer may have released a checkpoint that this node keeps. */

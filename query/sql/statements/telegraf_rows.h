@@ -3,9 +3,7 @@
  *
  * That output sends no DDL for a tag whose name the table has, so the tag can be outside the key.
  * Its COPY lists the time, the tags and then the fields, without marking where the tags end.
- * Leading text columns therefore count as possible tags, and only an actual collision is refused.
- *
- * Rows are compared within one write request and with the committed rows. No lock is taken. */
+ * Leading text columns therefore count as possible tags, and only a collision is refused. */
 #ifndef TIDEMARK_SQL_STATEMENTS_TELEGRAF_ROWS_H
 #define TIDEMARK_SQL_STATEMENTS_TELEGRAF_ROWS_H
 

@@ -172,13 +172,14 @@ static bool settle_scope(struct meta *m)
     return !sql_failed(c);
 }
 
-static void add_table(struct meta *m, const char *database, const char *name,
-                      struct sql_list columns)
+static struct import_table *add_table(struct meta *m, const char *database, const char *name,
+                                      struct sql_list columns)
 {
     struct import_table *table = sql_new(m->arena, 1, sizeof *table);
     table->name = (struct sql_table_name){.database = database, .schema = "public", .name = name};
     table->columns = columns;
     sql_list_add(m->arena, &m->importer->tables, table);
+    return table;
 }
 
 static void add_buckets(struct meta *m, const char *database, const char *view)
@@ -231,10 +232,10 @@ static void list_tables(struct meta *m, const char *database, bool creates)
         struct sql_list columns = {0};
         const char *name = sql_create_table_names(m->arena, m->create_tables.items[i], &columns);
         const struct table *existing = find_relation(m->importer, name);
+        struct import_table *table = add_table(m, database, name, columns);
         if (!creates && sql_need_rights(c, ACCESS_INSERT, database, name) && existing != NULL) {
-            import_check_roles(c, m->create_tables.items[i], existing);
+            import_fit_names(m->arena, table, existing, m->create_tables.items[i], m->text);
         }
-        add_table(m, database, name, columns);
     }
     for (uint32_t i = 0; i < m->importer->statements.count; i++) {
         const struct import_statement *s = m->importer->statements.items[i];
@@ -330,7 +331,7 @@ bool import_define(struct importer *im, struct bytes text)
     struct meta m = {.importer = im, .arena = im->x->arena, .text = decode(im->x->arena, text)};
     read_settings(&m);
     if (im->scope == IMPORT_INTO && im->is_own_export && !sql_failed(c)) {
-        import_match_columns(m.arena, im->tables.items[0], m.text);
+        import_match_columns(im->x, im->tables.items[0], m.text);
     }
     if (!im->defined && !sql_failed(c)) {
         parse_statements(&m);

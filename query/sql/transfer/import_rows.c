@@ -16,7 +16,9 @@
 #include "csv/value_text.h"
 #include "proto/cluster_version.h"
 #include "proto/table_steps.h"
+#include "sql/core/sql_strings.h"
 #include "sql/dml/sql_row_writer.h"
+#include "sql/statements/key_guard.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/transfer/exact_text.h"
 #include "sql/transfer/import_state.h"
@@ -55,6 +57,7 @@ struct import_file {
     uint64_t seen_count; /* rows so far, without empty lines */
     bool awaits_header;
     struct sql_targets targets;
+    struct key_guard guard; /* zeroed if the table's key has all primary tags of the export */
     /* Per target: the storage type if exact_text_read() applies, otherwise 0. */
     enum value_type *exact_types;
     struct numbered_target *numbered;
@@ -102,7 +105,8 @@ static bool commit_request(void *self, struct bytes request)
         }
         n->has_value = false;
     }
-    if (!commit_rows(x, f->targets.table, request)) {
+    if ((f->guard.x != NULL && !key_guard_check(&f->guard, request)) ||
+        !commit_rows(x, f->targets.table, request)) {
         f->request_has_failed = true;
         return false;
     }
@@ -128,6 +132,22 @@ static bool is_exported(const struct import_file *f)
     const char *slash = strrchr(f->name, '/');
     return f->importer->is_own_export ||
            strncmp(slash != NULL ? slash + 1 : f->name, "n1.", 3) == 0;
+}
+
+static void guard_keys(struct import_file *f)
+{
+    const struct table *t = f->targets.table;
+    bool *may_be_tag = sql_new(&f->arena, f->targets.count, sizeof *may_be_tag);
+    bool is_needed = false;
+    for (size_t i = 0; table_traits(t)->replaces_duplicates && i < f->targets.count; i++) {
+        struct table_field field = table_field(t, f->targets.indexes[i]);
+        may_be_tag[i] = !field.is_key && sql_names_have(f->table->keys, field.name);
+        is_needed |= may_be_tag[i];
+    }
+    f->guard = is_needed ? (struct key_guard){f->importer->x, &f->targets, may_be_tag,
+                                              "it is a primary tag of the export, so import into a "
+                                              "table that has this tag"}
+                         : (struct key_guard){0};
 }
 
 static bool bind_targets(struct import_file *f, struct sql_list columns)
@@ -156,6 +176,7 @@ static bool bind_targets(struct import_file *f, struct sql_list columns)
             f->exact_types[i] = type;
         }
     }
+    guard_keys(f);
     f->writer = sql_row_writer_open(&f->context, f->importer->x->transaction, &f->targets);
     sql_row_writer_divert(f->writer, commit_request, f);
     return true;

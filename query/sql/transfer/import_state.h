@@ -23,6 +23,7 @@ enum import_scope { IMPORT_DATABASE, IMPORT_TABLE, IMPORT_INTO, IMPORT_UNKNOWN }
 struct import_table {
     struct sql_table_name name;
     struct sql_list columns; /* strings, in the order of the fields; empty: as in SELECT * */
+    struct sql_list keys;    /* strings: the columns that get the primary tags of the export */
     bool has_count;
     uint64_t rows_exported; /* the row count recorded in meta.sql */
     uint64_t rows_read;
@@ -114,13 +115,13 @@ bool import_run_statement(struct importer *im, const struct import_statement *s)
 
 /* --- import_columns.c --- */
 
-/* Fails if the name of an exported tag belongs to a field of 't', or the reverse, and 't' stores
- * the exported one under a suffix. */
-void import_check_roles(struct sql_context *c, const struct create_table *exported,
-                        const struct table *t);
-/* Unless the statement lists columns, takes their order from 'meta' if it has the table's names.
- * Other names match by position, and the import fails if a shared name contradicts that. */
-void import_match_columns(struct sql_arena *a, struct import_table *table, struct bytes meta);
+/* For a table that exists and takes the exported one by its column names. Sets table->keys. Fails
+ * if a collector has given an exported name to another tag or field. */
+void import_fit_names(struct sql_arena *a, struct import_table *table, const struct table *existing,
+                      const struct create_table *exported, struct bytes meta);
+/* Unless the statement lists columns, takes their order from 'meta' if the table has all its names.
+ * Other names match by position, with a warning. It fails if a shared name contradicts that. */
+void import_match_columns(struct sql_execution *x, struct import_table *table, struct bytes meta);
 
 /* --- import_sequences.c --- */
 
