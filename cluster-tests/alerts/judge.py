@@ -186,7 +186,8 @@ class Game:
                     self.inboxes[f"{side} each"].firing, verdict.flapping(wanted))
                 views[f"the groups behind {name} Alertmanager"] = (
                     self.inboxes[f"{side} rule"].last_listed(script.name), wanted)
-            return [f"{what}, which differ in {sorted(odd)[:4]}"
+            return [f"{what}, which lack {sorted(odd & right)[:4]}"
+                    f" and wrongly have {sorted(odd - right)[:4]}"
                     for what, (keys, right) in views.items()
                     if (odd := verdict.of_script(keys, script.name) ^ right)]
         return lacks

@@ -36,6 +36,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Receiver(http.server.ThreadingHTTPServer):
     """While 'status' is None, requests hang."""
 
+    # An Alertmanager notifies all its groups at once. With the default of 5, the kernel delays
+    # connections for seconds.
+    request_queue_size = 1024
+
     def __init__(self, certs: str | None = None, client_ca: str | None = None) -> None:
         super().__init__(("127.0.0.1", 0), Handler)
         if certs:
