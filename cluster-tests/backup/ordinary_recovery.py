@@ -142,7 +142,17 @@ class Recovery(unittest.TestCase):
         self.assertTrue(parts)
         for part in parts:
             flip(part, part.stat().st_size // 2)
+        flipped = {part: part.read_bytes() for part in parts}
         nodes.start(corrupt)
+        # The scrubber may have verified the parts already, and would return only in a week.
+        nodes.run("settings", "set", "ts.scrub.period", "10s")
+
+        def is_corrupt(part):
+            with contextlib.suppress(FileNotFoundError):  # a merge has replaced it
+                return part.read_bytes() == flipped[part]
+            return False
+        # The node is healthy until it finds the corruption, and a query of such a block fails.
+        nodes.wait("the repair of the parts", lambda: not any(map(is_corrupt, parts)))
         nodes.wait("a healthy cluster", nodes.healthy)
         nodes.stop(wiped, signal.SIGKILL)
         shutil.rmtree(nodes.data(wiped))
