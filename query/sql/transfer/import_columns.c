@@ -52,10 +52,24 @@ static void check_written_name(struct sql_context *c, const struct table *t, con
     }
 }
 
-/* The comments on columns record their written names. */
+static bool has_written_name(const struct table *t)
+{
+    for (size_t i = 0; i < table_field_count(t); i++) {
+        if (written_name_of(table_field(t, (struct stored_index){i})).size > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The comments on columns record their written names. This reads all of 'meta', which may define
+ * thousands of tables, so it leaves out a table that has no such name. */
 static void check_comments(struct sql_arena *a, const struct table *t, const char *exported_name,
                            struct bytes meta)
 {
+    if (!has_written_name(t)) {
+        return;
+    }
     struct sql_parser p;
     sql_parser_init(&p, a, meta);
     while (p.token.kind != SQL_TOKEN_END && !sql_failed(a->context)) {
