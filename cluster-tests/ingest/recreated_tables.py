@@ -92,6 +92,26 @@ class Recreated(unittest.TestCase):
             self.node.run("import", apart, option)
             self.assertCountEqual(self.sql("SELECT s, v FROM m"), ["a,1", "b,2", "x,4"])
 
+    def test_a_list_of_columns_loses_no_series(self):
+        self.write("m,s=a v=1 1", "m,s=b v=2 1")
+        self.sql("EXPORT INTO CSV 'nodelocal://1/a' FROM TABLE m")
+        self.recreate('m t="x",v=4 4')
+        self.check_refused('"t" is not in the key', "sql", "--database=d", "-e",
+                           "IMPORT INTO m (time, v, t) CSV DATA ('nodelocal://1/a')")
+
+    def test_a_header_outranks_a_list_of_columns(self):
+        self.write("m,s=a v=1 1")
+        self.sql("EXPORT INTO CSV 'nodelocal://1/a' FROM TABLE m WITH column_name")
+        self.write("m,s=a v=2 1")
+        self.sql("IMPORT INTO m (time, s, v) CSV DATA ('nodelocal://1/a')")
+        self.assertEqual(self.sql("SELECT s, v FROM m"), ["a,1"])
+
+    def test_a_series_without_the_tag_does_not_merge_with_one_that_has_it(self):
+        self.write("m,s=a v=1 1", "m u=2 1")
+        folder = self.export()
+        self.recreate('m s="x",v=4,u=4 4')
+        self.check_refused("would replace each other", "import", folder, "--table=d.m")
+
     def test_an_import_does_not_swap_fields_that_differ_in_a_suffix(self):
         self.write("m,s=a s=1,s_field=100 1")
         folder = self.export()

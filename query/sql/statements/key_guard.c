@@ -36,12 +36,13 @@ static bool read_earlier(struct comparison *k, const struct earlier_row *earlier
            key_of_found(k->committed, &earlier->stored, &field, &k->earlier_value) == 0;
 }
 
-/* Rows that only fill each other's nulls pass, because one row may arrive as several metrics. */
+/* If the tags are guessed, rows that only fill each other's nulls pass, because one row may arrive
+ * as several metrics. */
 static void compare_rows(struct comparison *k, size_t row, const struct earlier_row *earlier)
 {
     const struct sql_targets *targets = k->guard->targets;
     const char *tag = NULL;
-    bool loses_value = false;
+    bool loses_row = k->guard->knows_tags;
     for (size_t i = 0; i < targets->count; i++) {
         if (table_field(targets->table, targets->indexes[i]).is_key) {
             continue;
@@ -52,12 +53,12 @@ static void compare_rows(struct comparison *k, size_t row, const struct earlier_
         bool had_value = read_earlier(k, earlier, i);
         bool replaces = has_value && had_value &&
                         !bytes_equal(buf_bytes(&k->value), buf_bytes(&k->earlier_value));
-        loses_value |= replaces;
+        loses_row |= replaces;
         if (tag == NULL && k->guard->may_be_tag[i] && (replaces || has_value != had_value)) {
             tag = targets->columns[i].name;
         }
     }
-    if (tag != NULL && loses_value) { /* Telegraf logs no hint, so the message has the advice */
+    if (tag != NULL && loses_row) { /* Telegraf logs no hint, so the message has the advice */
         sql_fail(k->guard->x->context, SQLSTATE_UNIQUE_VIOLATION,
                  "rows of \"%s\" would replace each other, because \"%s\" is not in the key: %s",
                  targets->table->name, tag, k->guard->advice);

@@ -14,6 +14,7 @@ struct key_guard {
     const struct sql_targets *targets; /* of a replacing table */
     bool *may_be_tag;                  /* for each target; false for the key */
     const char *advice;                /* ends the message of the error */
+    bool knows_tags;                   /* each possible tag is certain to be one */
 };
 
 /* Fails the statement with 23505 if a row of the write request would replace another one from which

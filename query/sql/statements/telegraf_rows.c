@@ -58,9 +58,12 @@ void telegraf_rows_guard(struct sql_execution *x, const struct sql_targets *targ
         return;
     }
     struct key_guard *g = sql_new(x->arena, 1, sizeof *g);
-    *g = (struct key_guard){x, targets, sql_new(x->arena, targets->count, sizeof(bool)),
-                            "if it is a tag, rename the column and ADD PRIMARY TAG in its place; "
-                            "otherwise give it the comment 'field'"};
+    *g = (struct key_guard){
+        .x = x,
+        .targets = targets,
+        .may_be_tag = sql_new(x->arena, targets->count, sizeof(bool)),
+        .advice = "if it is a tag, rename the column and ADD PRIMARY TAG in its place; "
+                  "otherwise give it the comment 'field'"};
     size_t end = find_end_of_tags(targets);
     bool is_needed = false;
     for (size_t i = 1; i < end; i++) {

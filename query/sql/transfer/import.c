@@ -324,7 +324,7 @@ static void read_urls(struct importer *im, const struct import_tree *tree)
         if (tree->scope == IMPORT_INTO) {
             struct import_table *table = im->tables.items[0];
             table->columns = tree->into.columns;
-            table->keys = (struct sql_list){0};
+            table->keys = table->header_keys = (struct sql_list){0};
         }
     }
 }

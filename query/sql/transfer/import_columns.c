@@ -89,16 +89,15 @@ static void list_keys(struct sql_arena *a, struct import_table *table,
                       const struct create_table *exported, struct sql_list names)
 {
     struct sql_list exported_names = {0};
-    struct sql_list primaries = {0};
     sql_create_table_names(a, exported, &exported_names);
     for (uint32_t i = 0; i < exported->columns.count; i++) {
         const struct column_clause *clause = exported->columns.items[i];
         if (clause->field.primary) {
-            sql_list_add(a, &primaries, sql_string(a, bytes_str(clause->field.name)));
+            sql_list_add(a, &table->header_keys, sql_string(a, bytes_str(clause->field.name)));
         }
     }
-    for (uint32_t i = 0; i < exported_names.count; i++) {
-        if (sql_names_have(primaries, exported_names.items[i])) {
+    for (uint32_t i = 0; i < exported_names.count && i < names.count; i++) {
+        if (sql_names_have(table->header_keys, exported_names.items[i])) {
             sql_list_add(a, &table->keys, names.items[i]);
         }
     }
@@ -161,8 +160,7 @@ static void check_positions(struct sql_execution *x, const char *table, struct s
 void import_match_columns(struct sql_execution *x, struct import_table *table, struct bytes meta)
 {
     struct sql_arena *a = x->arena;
-    const struct create_table *exported =
-        table->columns.count == 0 ? parse_exported_table(a, meta) : NULL;
+    const struct create_table *exported = parse_exported_table(a, meta);
     struct sql_targets targets;
     if (exported == NULL || !sql_targets_bind(a, table->name, table->columns, &targets)) {
         return;
@@ -175,7 +173,9 @@ void import_match_columns(struct sql_execution *x, struct import_table *table, s
         sql_list_add(a, &target_names, sql_string(a, bytes_str(targets.columns[i].name)));
         shared_count += sql_names_have(names, targets.columns[i].name) ? 1 : 0;
     }
-    if (shared_count == names.count) {
+    if (table->columns.count > 0) {
+        list_keys(a, table, exported, target_names);
+    } else if (shared_count == names.count) {
         table->columns = names;
         import_fit_names(a, table, targets.table, exported, meta);
     } else if (targets.count == names.count) {

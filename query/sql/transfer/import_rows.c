@@ -134,23 +134,26 @@ static bool is_exported(const struct import_file *f)
            strncmp(slash != NULL ? slash + 1 : f->name, "n1.", 3) == 0;
 }
 
-static void guard_keys(struct import_file *f)
+static void guard_keys(struct import_file *f, struct sql_list keys)
 {
     const struct table *t = f->targets.table;
     bool *may_be_tag = sql_new(&f->arena, f->targets.count, sizeof *may_be_tag);
     bool is_needed = false;
     for (size_t i = 0; table_traits(t)->replaces_duplicates && i < f->targets.count; i++) {
         struct table_field field = table_field(t, f->targets.indexes[i]);
-        may_be_tag[i] = !field.is_key && sql_names_have(f->table->keys, field.name);
+        may_be_tag[i] = !field.is_key && sql_names_have(keys, field.name);
         is_needed |= may_be_tag[i];
     }
-    f->guard = is_needed ? (struct key_guard){f->importer->x, &f->targets, may_be_tag,
-                                              "it is a primary tag of the export, so import into a "
-                                              "table that has this tag"}
-                         : (struct key_guard){0};
+    const struct key_guard guard = {
+        .x = f->importer->x,
+        .targets = &f->targets,
+        .may_be_tag = may_be_tag,
+        .advice = "it is a primary tag of the export, so import into a table that has this tag",
+        .knows_tags = true};
+    f->guard = is_needed ? guard : (struct key_guard){0};
 }
 
-static bool bind_targets(struct import_file *f, struct sql_list columns)
+static bool bind_targets(struct import_file *f, struct sql_list columns, struct sql_list keys)
 {
     if (f->writer != NULL) {
         sql_row_writer_close(f->writer);
@@ -176,7 +179,7 @@ static bool bind_targets(struct import_file *f, struct sql_list columns)
             f->exact_types[i] = type;
         }
     }
-    guard_keys(f);
+    guard_keys(f, keys);
     f->writer = sql_row_writer_open(&f->context, f->importer->x->transaction, &f->targets);
     sql_row_writer_divert(f->writer, commit_request, f);
     return true;
@@ -228,8 +231,8 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
     if (charset != NULL && csv_charset_open(charset, "UTF-8", &f->charset, &e) != ERR_OK) {
         sql_fail_with(&f->context, &e);
     }
-    if (!transfer_format(&f->context, &im->options, &format) || !bind_targets(f, table->columns) ||
-        !is_running(f)) {
+    if (!transfer_format(&f->context, &im->options, &format) ||
+        !bind_targets(f, table->columns, table->keys) || !is_running(f)) {
         import_file_close(f);
         return NULL;
     }
@@ -368,7 +371,7 @@ static bool take_header(struct import_file *f)
         }
         sql_list_add(&f->arena, &columns, (void *)(uintptr_t)name);
     }
-    bind_targets(f, columns);
+    bind_targets(f, columns, f->table->header_keys);
     return true;
 }
 

@@ -22,8 +22,9 @@ enum import_scope { IMPORT_DATABASE, IMPORT_TABLE, IMPORT_INTO, IMPORT_UNKNOWN }
 
 struct import_table {
     struct sql_table_name name;
-    struct sql_list columns; /* strings, in the order of the fields; empty: as in SELECT * */
-    struct sql_list keys;    /* strings: the columns that get the primary tags of the export */
+    struct sql_list columns;     /* strings, in the order of the fields; empty: as in SELECT * */
+    struct sql_list keys;        /* strings: the columns that get the primary tags of the export */
+    struct sql_list header_keys; /* the same for a file with a header: the names of those tags */
     bool has_count;
     uint64_t rows_exported; /* the row count recorded in meta.sql */
     uint64_t rows_read;
@@ -120,7 +121,8 @@ bool import_run_statement(struct importer *im, const struct import_statement *s)
 void import_fit_names(struct sql_arena *a, struct import_table *table, const struct table *existing,
                       const struct create_table *exported, struct bytes meta);
 /* Unless the statement lists columns, takes their order from 'meta' if the table has all its names.
- * Other names match by position, with a warning. It fails if a shared name contradicts that. */
+ * Other names match by position, with a warning. It fails if a shared name contradicts that.
+ * Sets table->keys. */
 void import_match_columns(struct sql_execution *x, struct import_table *table, struct bytes meta);
 
 /* --- import_sequences.c --- */
