@@ -8,6 +8,7 @@ import audit
 import changes
 import copies
 import definitions
+import imports
 import reads
 import undo
 import upkeep
@@ -30,7 +31,7 @@ ALTERATIONS = [*RESHAPES, definitions.Create, definitions.Keep, changes.Write, c
 CHANGES = [changes.Write, changes.Delete, changes.Update, changes.Race, definitions.Convert]
 UPKEEP = [upkeep.Retire, upkeep.Cool, upkeep.Quota]
 READS = [reads.Query] * 6 + [reads.RunRule]
-ENDINGS = [copies.LoadDump, copies.RestoreOverdue]
+ENDINGS = [copies.LoadDump, copies.RestoreOverdue, imports.ImportAnew]
 # Steps that are drawn one by one would rarely form these sequences. Each list gives one step.
 PLOTS = [[[undo.Save], MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
          [MISTAKES, ALTERATIONS, ALTERATIONS, [undo.Restore]],
