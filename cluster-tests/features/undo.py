@@ -403,7 +403,7 @@ class Judge:
         for entry in reversed(run.journal[:self.position + 1] if not self.statement.label else []):
             if not isinstance(entry.step, Drop):
                 break
-            name = entry.step.table
-            if name not in run.db.tables and contents(entry.before.tables[name]) and not run.told(
-                    [name]):
+            name, dropped = entry.step.table, entry.before.tables[entry.step.table]
+            is_back = name in run.db.tables or run.db.find(dropped.lineage)[0]
+            if not is_back and contents(dropped) and not run.told([name]):
                 run.report("a dropped table is not reported", name)
