@@ -8,13 +8,14 @@ The images of Thanos and vmagent are made from the programs of scripts/build-go-
 
 import contextlib
 import shutil
+import signal
 import tempfile
 import time
 import unittest
 
 from harness import ROOT, free_ports, take_programs, wait_until, web
 from metrics.prometheus import go_peer
-from test_compose import BUILD_SECONDS, Cluster, compose_command, docker
+from test_compose import BUILD_SECONDS, Cluster, compose_command, docker, interrupted
 
 PROGRAMS = take_programs()
 PEERS = ("thanos", "vmagent")
@@ -65,4 +66,6 @@ class Containers(unittest.TestCase):
 
 
 if __name__ == "__main__":
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, interrupted)
     unittest.main()
