@@ -25,6 +25,11 @@ TEST(state_audit, finds_a_change_that_was_not_announced_to_a_view)
         (void)refresh(&f);
         f.audits = false;
         f.db->weaken = TSDB_WEAKEN_ROLLUP_LEVELS;
+        if (!db_is_weakened(f.db, TSDB_WEAKEN_ROLLUP_LEVELS)) {
+            fixture_close(&f);
+            test_skip("a release build has no test switches");
+            return;
+        }
         if (change == DELETED) {
             EXPECT_OK(delete_rows(&f, "host", "a", 0, 10));
         } else {
