@@ -2,6 +2,7 @@
 #include "ingest/lines/line_batch.h"
 
 #include <inttypes.h>
+#include <malloc.h>
 #include <stdio.h>
 
 #include "base/mem.h"
@@ -345,9 +346,12 @@ TEST(line_batch, a_series_takes_memory_for_the_tags_that_it_has)
     for (int i = 0; i < LINES; i++) {
         buf_printf(&text, "m,t0=%d f=1\n", i);
     }
+    /* A mapped block of mem_large() counts up to 2 MiB of padding, depending on its address. */
+    (void)mallopt(M_MMAP_THRESHOLD, 16 * LIMIT_MIB);
     mem_set_limit(mem_in_use() + (size_t)LINES * SERIES_SIZE_MAX);
     REQUIRE_OK(line_batch_read(l.batch, l.catalog, &l.options, buf_bytes(&text), &l.err));
     mem_set_limit(SIZE_MAX);
+    mem_keep_freed();
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 0);
     buf_deinit(&text);
     end(&l);
