@@ -43,19 +43,23 @@ class ImportAnew(Step):
         run.ask(f"EXPORT INTO CSV {folder} FROM TABLE {self.table}")
         with contextlib.closing(clients.Client(run.cluster, run.client.node, database,
                                                run.script.sent)) as client:
-            client.sql(self.definition(table, original.names))
+            def checked(reply):
+                if reply.error:
+                    run.fail("an error", reply.error, reply.error[:5])
+                return reply
+
+            checked(client.sql(self.definition(table, original.names)))
             times = [row.time for row in table.rows]
             if self.rival:
-                client.sql("INSERT INTO anew (time, job)"
-                           f" VALUES ('{timestamp(times[0])}', {self.rival})")
+                checked(client.sql("INSERT INTO anew (time, job)"
+                                   f" VALUES ('{timestamp(times[0])}', {self.rival})"))
             reply = client.sql("IMPORT INTO anew" + f" ({names})" * self.lists_columns
                                + f" CSV DATA ({folder})")
             if self.has_field and (self.rival or len(set(times)) < len(times)):
                 if not reply.error.startswith("23505"):
                     run.report("an import that merges series", reply.error)
                 return
-            if reply.error:
-                run.fail("an error", reply.error, reply.error[:5])
-            found = client.sql(f"SELECT {names} FROM anew WHERE job <> 'z'").rows
+            checked(reply)
+            found = checked(client.sql(f"SELECT {names} FROM anew WHERE job <> 'z'")).rows
         if collections.Counter(found) != collections.Counter(original.rows):
             run.report("wrong rows after an import", f"{found[:3]}, and not {original.rows[:3]}")
