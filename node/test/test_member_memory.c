@@ -192,6 +192,50 @@ TEST(member_memory, a_checkpoint_is_proposed_without_a_tick_when_half_is_used)
     solo_close(&s);
 }
 
+/* Adds a view that keeps some rows which a checkpoint has stored. */
+static struct tsdb_view *keep_rows(struct solo *s)
+{
+    for (int64_t time = 0; tsdb_memory_size(s->member->db) < 4 * LIMIT_MIB; time += SOLO_ROWS_MAX) {
+        if (solo_write_rows(s, time, SOLO_ROWS_MAX) != ERR_OK) {
+            break;
+        }
+    }
+    struct tsdb_view *view = tsdb_view_pin(s->member->db);
+    EXPECT_OK(solo_propose(s, COMMAND_CHECKPOINT, (struct bytes){0}));
+    solo_run(s, 1000);
+    EXPECT_OK(solo_write(s, 0));
+    return view;
+}
+
+TEST(member_memory, rows_that_views_keep_count_while_the_pool_is_overdrawn)
+{
+    enum { VIEWS_MAX = 32, NODE_SIZE = 4 * SMALL_BUDGET };
+    struct solo s;
+    struct tsdb_view *views[VIEWS_MAX];
+    size_t count = 0;
+    open_for_large_writes(&s, NODE_SIZE / 2);
+    const struct member *m = s.member;
+    while (tsdb_retained_size(m->db) <= NODE_SIZE / 5 * 2) {
+        memory_pool_set_budget(1);
+        EXPECT(!member_views_are_large(m));
+        memory_pool_set_budget(0);
+        REQUIRE(count < VIEWS_MAX);
+        views[count++] = keep_rows(&s);
+    }
+    EXPECT_UINT(member_memory_reserve(m) + tsdb_memory_size(m->db), member_memory_limit(m) / 8);
+    EXPECT(!member_views_are_large(m));
+    memory_pool_set_budget(1);
+    EXPECT(member_views_are_large(m));
+    EXPECT_OK(solo_write(&s, 0));
+    memory_pool_set_budget(0);
+    while (count > 0) {
+        tsdb_view_unpin(views[--count]);
+    }
+    EXPECT_OK(solo_write(&s, 0));
+    EXPECT_UINT(member_memory_reserve(m) + tsdb_memory_size(m->db), member_memory_limit(m) / 2);
+    solo_close(&s);
+}
+
 TEST(member_memory, an_overdrawn_pool_stalls_writes_above_half_of_the_limit)
 {
     struct solo s;

@@ -77,9 +77,31 @@ uint64_t member_memory_limit(const struct member *m)
     return third < setting_size(m) ? third : setting_size(m);
 }
 
+static uint64_t retained_size(const struct member *m)
+{
+    return m->db != NULL ? tsdb_retained_size(m->db) : 0;
+}
+
+/* What the new rows and those that views keep may take together while the pool is overdrawn. It
+ * exceeds the limit of new rows, which one view alone can keep. */
+static uint64_t overdraft_size(const struct member *m)
+{
+    return node_size_of(m->options.series_budget) / 5 * 2;
+}
+
+/* What new rows take without asking the pool. A checkpoint frees no rows that a view keeps, so
+ * those count too. A minimum remains, because writes must go on. */
+static uint64_t owned_size(const struct member *m)
+{
+    uint64_t half = member_memory_limit(m) / 2;
+    uint64_t kept = retained_size(m);
+    uint64_t left = overdraft_size(m) > kept ? overdraft_size(m) - kept : 0;
+    return left > half ? half : left > half / 4 ? left : half / 4;
+}
+
 uint64_t member_memory_reserve(const struct member *m)
 {
-    uint64_t owned = member_memory_limit(m) / 2;
+    uint64_t owned = owned_size(m);
     uint64_t size = m->db != NULL ? tsdb_memory_size(m->db) : 0;
     return size < owned ? owned - size : 0;
 }
@@ -87,7 +109,7 @@ uint64_t member_memory_reserve(const struct member *m)
 static bool has_overdrawn_pool(const struct member *m)
 {
     size_t size = tsdb_memory_size(m->db);
-    return size > member_memory_limit(m) / 2 && !memory_pool_lends(size, 0);
+    return size > owned_size(m) && !memory_pool_lends(size, 0);
 }
 
 /* Returns the memory of the rows, including proposed ones that are not applied yet. Rows of a very
@@ -219,11 +241,14 @@ void member_memory_poll(struct member *m)
  * exceed the limit of rows by themselves. A change in batches causes those checkpoints, and would
  * evict its own view. Any short view that outlasts a later checkpoint, such as that of one batch,
  * keeps a third set of rows. So views may keep three times the limit, within a quarter of the
- * node's memory. */
+ * node's memory. On a small node the limit itself is too much, unless the pool can lend it. */
 bool member_views_are_large(const struct member *m)
 {
-    uint64_t size = m->db != NULL ? tsdb_retained_size(m->db) : 0;
+    uint64_t size = retained_size(m);
     uint64_t limit = setting_size(m);
+    if (size > overdraft_size(m) && !memory_pool_lends(size, 0)) {
+        return true;
+    }
     return size > limit && (size / 3 > limit || size > node_size_of(m->options.series_budget) / 4);
 }
 
