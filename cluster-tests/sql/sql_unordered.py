@@ -39,7 +39,9 @@ QUERIES = [
     "SELECT ts FROM e WHERE n = 11 ORDER BY ts",
     "SELECT ts FROM e WHERE ts < '2026-01-01 02:00' ORDER BY ts DESC",
     "SELECT count(*) FROM (SELECT FROM e ORDER BY ts FETCH FIRST 1 ROW WITH TIES) s",
-    "SELECT md5(string_agg(id::text, '')), first(id, ts) FROM e WHERE n > 3",
+    # Site 4 loses all rows. Its later place depends on whether a checkpoint has removed its series.
+    "SELECT md5(string_agg(id::text, '')), first(id, ts) FROM e WHERE n > 3 AND site + 0 <> 4",
+    "SELECT md5(string_agg(id::text, '')), first(id, ts) FROM e WHERE n > 3 AND site + 0 = 4",
     "SELECT count(*), sum(e.n) FROM e JOIN other o USING (id) WHERE o.n = 3",
 ]
 
