@@ -175,8 +175,10 @@ class Statements(Case):
 
     @unittest.skipUnless(FULL, "only with TIDEMARK_ROUNDS=full")
     def test_a_statement_does_not_wait_for_buckets_that_cannot_be_stored(self):
+        """The view fills itself until the disks are full. Equal values compress well, so the
+        checkpoint of those buckets fits, however many they are."""
         self.sql(f"CREATE TABLE t {KEYED}; "
-                 "INSERT INTO t SELECT to_timestamp(n * 60), 'a', random() "
+                 "INSERT INTO t SELECT to_timestamp(n * 60), 'a', 1 "
                  "FROM generate_series(1, 400000) n; CHECKPOINT")
         self.sql("CREATE MATERIALIZED VIEW minutes AS SELECT time_bucket('1 minute', time), sum(v) "
                  "FROM t GROUP BY 1 WITH NO DATA")
