@@ -15,7 +15,7 @@ GAP = "the checkpoint lacks the rows that were written between"
 OFFSET = "start_offset|old buckets"  # words of the warnings that a view follows a change
 # What may differ in a paired run: times, ids, and the count of rows that will expire, which
 # leaves cold rows unread.
-VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+\S*|(?<=checkpoint )\d+|seed\w+"
+VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+[^\s,]*|(?<=checkpoint )\d+|seed\w+"
                       r"|(?<=CHECKPOINT )\d+|, about \d+ rows?"
                       r"|(?<=older than )\d\w*|^[\w ]+(?= of .* will expire)")
 # These warnings depend on how far the refresher has come.
