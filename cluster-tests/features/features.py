@@ -24,7 +24,7 @@ except ModuleNotFoundError as absent:
     sys.exit(SKIPPED)
 import pairs
 from known_faults import FAULTS, NEW
-from run import Finding
+from run import Finding, only_warns_of_cold_buckets
 from servers import Servers
 from upkeep import Cool, Quota, Retire
 
@@ -114,8 +114,9 @@ class Test:
             return played, finding
         others = [step for step, _ in played.steps if not isinstance(step, (Retire, Cool))]
         twin, finding = self.play(self.paired_servers, lambda _: others, off, seed)
+        has_cooled = any(isinstance(step, Cool) for step, _ in played.steps)
         for own, other in itertools.zip_longest(played.transcript, twin.transcript):
-            if own != other:
+            if own != other and not (has_cooled and only_warns_of_cold_buckets(own, other)):
                 return played, Finding("the paired runs differ", set(),
                                        f"\n  with:    {own}\n  without: {other}")
         return played, finding

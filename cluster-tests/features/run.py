@@ -21,6 +21,17 @@ VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+[^\s,]*|(?<=checkpoint )\d
 # These warnings depend on how far the refresher has come.
 TIMED = re.compile(f"{DOUBT}|count twice|not counted in frozen")
 LOST_BUCKETS = ". This affects "  # the rest of such a warning leaves cold buckets uncounted
+FROZEN_UPDATE = "may still count the old values"
+
+
+def only_warns_of_cold_buckets(cold, local):
+    """Whether two entries of transcripts differ only in a warning of the cold run's UPDATE. That
+    statement reads no cold bucket, so it also warns of deleted ones. It must never warn less."""
+    def rest(entry):
+        step, rows, texts = entry
+        return step, rows, [text for text in texts if FROZEN_UPDATE not in text]
+
+    return bool(cold and local) and rest(cold) != cold and rest(cold) == rest(local)
 
 
 class Finding(Exception):
