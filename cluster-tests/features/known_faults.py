@@ -23,4 +23,9 @@ class Fault(typing.NamedTuple):
 
 NEW = "new"
 
-FAULTS: list[Fault] = []
+FAULTS: list[Fault] = [
+    Fault("late-match", NEW,
+          "RESTORE compares the buckets before it copies the rows. It warns of a live bucket that"
+          " counts only some of the source's rows, and a second run then copies the old bucket.",
+          "a second run restores more", {"only differing buckets", "since DropHistory"}),
+]

@@ -80,6 +80,16 @@ def changes_of(entries, name, lineages):
                 yield entry, before, after
 
 
+def facts_of_repeat(first, second):
+    """Whether the second RESTORE has changed only buckets of which the first had warned."""
+    def has_warned(record):
+        return not record["created"] and any(
+            text.startswith(f'{record["restored"]} frozen buckets of "{record["relation"]}" differ')
+            for text in first.warnings)
+    changed = [record for record in second.records() if record["restored"] or record["created"]]
+    return ["only differing buckets"] * all(map(has_warned, changed))
+
+
 @step
 class Restore(Step):
     """Without a table, it restores the database. Without a label, Tidemark chooses the source."""
@@ -135,7 +145,7 @@ class Restore(Step):
             if any(record["restored"] or record["created"] for record in again.records()) and (
                     re.findall(r"from checkpoint \d+", " ".join(again.notices))
                     == re.findall(r"from checkpoint \d+", " ".join(reply.notices))):
-                run.fail("a second run restores more", again.rows)
+                run.fail("a second run restores more", again.rows, *facts_of_repeat(reply, again))
 
     def check_checkpoints(self, run):
         """Each large loss of the table must have kept one. Returns whether any has."""
@@ -277,6 +287,7 @@ class Judge:
         run.sources[name] = [outcome.source], facts
         if not self.statement.new:
             self.check_later_rows(name, source)
+            self.explain_moves(name, source, live)
         elif any(isinstance(entry.step, Expire)  # also of a table that was created again
                  for entry, *_ in self.changes_since(self.statement.table, source)):
             run.told(words="the copy lacks any rows that arrived under the shorter retention")
@@ -297,6 +308,16 @@ class Judge:
         if any(isinstance(entry.step, Expire) and {row.id for row in before.rows} - old_ids
                for entry, before, _ in changes):
             raise Astray("the model does not know which later rows come back")
+
+    def explain_moves(self, name, source, live):
+        """A new row may be an updated copy of a missing one. In an ordinary table without a key,
+        any column may tell the rows apart."""
+        if not live or {row.id for row in live.rows} <= {row.id for row in source.rows}:
+            return
+        is_keyless = live.kind.duplicates == "add" and not live.kind.is_by_time
+        if any(isinstance(entry.step, Update) and (is_keyless or entry.step.field == "job")
+               for entry, *_ in self.changes_since(name, source)):
+            self.run.told([name], "has a row twice if .* inserted it again")
 
     def judge_counts(self, name, outcome, facts):
         run = self.run
@@ -394,6 +415,8 @@ class Judge:
 
     def judge_database(self):
         run = self.run
+        run.told([rule for rule, query in self.source.rules.items()
+                  if run.db.rules.get(rule, query) != query], "differs from the source")
         run.db.rules = self.source.rules | run.db.rules
         if self.source.levels or run.db.levels:
             run.told([run.name], "keeps its present one")
