@@ -329,6 +329,15 @@ class Rows(RuleCase):
             self.sql(f"ALTER DATABASE {self.database} SET {quota} = {needed}")
             self.assertEqual(self.restore()["t"][1], 144)
 
+    def test_a_frozen_view_comes_back_at_a_full_quota_on_series(self):
+        self.sql(METERS, fill("a"), VIEW, "SELECT drop_chunks('t', to_timestamp(86400))",
+                 f"ALTER DATABASE {self.database} SET max_series = 1")
+        before = self.sql("SELECT * FROM hours ORDER BY 1")
+        self.assertEqual(len(before), 72)
+        self.mistake("DROP MATERIALIZED VIEW hours")
+        self.assertEqual(self.restore("TABLE hours"), {"hours": (True, 24, 0)})
+        self.assertEqual(self.sql("SELECT * FROM hours ORDER BY 1"), before)
+
     def test_it_does_not_wait_for_series_that_are_too_few_to_end(self):
         self.sql(METERS, fill("a"), fill("b"), *(
             f"SET CLUSTER SETTING {k} = '{v}'" for k, v in ended_series.SETTINGS.items()))

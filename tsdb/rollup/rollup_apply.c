@@ -229,6 +229,17 @@ static enum err_code check_gaps(const struct catalog *catalog, const struct requ
                : ERR_OK;
 }
 
+/* load() creates no series for a record whose bucket is the last possible one and is not frozen.
+ * RESTORE moves the boundary with such a record. Older releases count it against the limits. */
+static bool is_only_boundary(const struct catalog *catalog, const struct request *r,
+                             const struct rollup_record *record)
+{
+    const struct rollup_definition *d = &r->view->declared.rollup;
+    int64_t last = rollup_round_down(&(struct bucket_scale){d->width, d->origin}, INT64_MAX);
+    return r->change.action == ROLLUP_LOAD && record->start == last && record->frozen <= last &&
+           catalog_cluster_version(catalog) >= CLUSTER_VERSION_6;
+}
+
 enum err_code rollup_check_change(const struct catalog *catalog, struct bytes body,
                                   uint64_t *series_count, uint64_t *series_size, struct err *e)
 {
@@ -251,7 +262,7 @@ enum err_code rollup_check_change(const struct catalog *catalog, struct bytes bo
             code = err_set(e, ERR_INVALID, "exported buckets lack the tag \"%s\"", record.lacking);
         }
         struct bytes key = buf_bytes(&record.key);
-        if (code == ERR_OK &&
+        if (code == ERR_OK && !is_only_boundary(catalog, &r, &record) &&
             series_set_find(r.source->series, series_key_hash(key), key) == NULL) {
             (*series_count)++;
             *series_size += key.size + record.tags.size;
