@@ -23,8 +23,9 @@ except ModuleNotFoundError as absent:
     print(f"skipped: {absent}; scripts/setup installs it")
     sys.exit(SKIPPED)
 import pairs
+from changes import Delete, Race, Truncate
 from known_faults import FAULTS, NEW
-from run import Finding, only_warns_of_cold_buckets
+from run import Finding, facts_of_difference
 from servers import Servers
 from upkeep import Cool, Quota, Retire
 
@@ -114,11 +115,17 @@ class Test:
             return played, finding
         others = [step for step, _ in played.steps if not isinstance(step, (Retire, Cool))]
         twin, finding = self.play(self.paired_servers, lambda _: others, off, seed)
-        has_cooled = any(isinstance(step, Cool) for step, _ in played.steps)
-        for own, other in itertools.zip_longest(played.transcript, twin.transcript):
-            if own != other and not (has_cooled and only_warns_of_cold_buckets(own, other)):
-                return played, Finding("the paired runs differ", set(),
-                                       f"\n  with:    {own}\n  without: {other}")
+        kinds = {type(step) for step, _ in played.steps}
+        facts = {*["with cold parts"] * (Cool in kinds),
+                 *["with a delete"] * bool(kinds & {Delete, Race, Truncate})}
+        try:
+            for own, other in itertools.zip_longest(played.transcript, twin.transcript):
+                if own != other:
+                    played.judge(Finding("the paired runs differ",
+                                         facts | facts_of_difference(own, other),
+                                         f"\n  with:    {own}\n  without: {other}"))
+        except Finding as difference:
+            return played, difference
         return played, finding
 
     def shrunk(self, played, finding, off, seed):

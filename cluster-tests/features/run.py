@@ -21,17 +21,19 @@ VOLATILE = re.compile(r"\d{4}-\d\d-\d\d[ T][\d:]+\.\d+[^\s,]*|(?<=checkpoint )\d
 # These warnings depend on how far the refresher has come.
 TIMED = re.compile(f"{DOUBT}|count twice|not counted in frozen")
 LOST_BUCKETS = ". This affects "  # the rest of such a warning leaves cold buckets uncounted
-FROZEN_UPDATE = "may still count the old values"
+# Tidemark gives these warnings only if the table may have frozen buckets.
+OF_FROZEN_BUCKETS = re.compile("may still count (the old values|rows that the delete selects)"
+                               "|leaves out the expired rows|an UPDATE did not reach them")
 
 
-def only_warns_of_cold_buckets(cold, local):
-    """Whether two entries of transcripts differ only in a warning of the cold run's UPDATE. That
-    statement reads no cold bucket, so it also warns of deleted ones. It must never warn less."""
-    def rest(entry):
-        step, rows, texts = entry
-        return step, rows, [text for text in texts if FROZEN_UPDATE not in text]
-
-    return bool(cold and local) and rest(cold) != cold and rest(cold) == rest(local)
+def facts_of_difference(own, other):
+    """For two entries of the transcripts of a paired run. Either may be None. A warning names one
+    of the table's summaries as an example, so the two may have different texts for one cause."""
+    if not own or not other or own[:2] != other[:2]:
+        return set()
+    differing = set(own[2]) ^ set(other[2])
+    return {"equal rows", *["no fewer warnings"] * (len(own[2]) >= len(other[2])),
+            *["of frozen buckets"] * all(map(OF_FROZEN_BUCKETS.search, differing))}
 
 
 class Finding(Exception):
