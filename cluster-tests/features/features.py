@@ -115,9 +115,8 @@ class Test:
             return played, finding
         others = [step for step, _ in played.steps if not isinstance(step, (Retire, Cool))]
         twin, finding = self.play(self.paired_servers, lambda _: others, off, seed)
-        kinds = {type(step) for step, _ in played.steps}
-        facts = {*["with cold parts"] * (Cool in kinds),
-                 *["with a delete"] * bool(kinds & {Delete, Race, Truncate})}
+        facts = {"with a delete" for step, _ in played.steps
+                 if isinstance(step, (Delete, Race, Truncate))}
         try:
             for own, other in itertools.zip_longest(played.transcript, twin.transcript):
                 if own != other:

@@ -28,10 +28,8 @@ FAULTS: list[Fault] = [
           "RESTORE compares the buckets before it copies the rows. It warns of a live bucket that"
           " counts only some of the source's rows, and a second run then copies the old bucket.",
           "a second run restores more", {"only differing buckets", "since DropHistory"}),
-    Fault("deleted-cold-buckets", NEW,
-          "No statement reads a cold part to decide on a warning. Frozen buckets that were deleted"
-          " therefore still cause warnings while a cold part has them. Needs --paired.",
-          "the paired runs differ",
-          {"equal rows", "no fewer warnings", "of frozen buckets", "with cold parts",
-           "with a delete"}),
+    Fault("deleted-buckets", NEW,
+          "Warnings of frozen buckets go by the time ranges of parts. Deleted buckets therefore"
+          " still cause them until their part is rewritten, or while it is cold. Needs --paired.",
+          "the paired runs differ", {"equal rows", "of frozen buckets", "with a delete"}),
 ]

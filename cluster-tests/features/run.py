@@ -27,13 +27,11 @@ OF_FROZEN_BUCKETS = re.compile("may still count (the old values|rows that the de
 
 
 def facts_of_difference(own, other):
-    """For two entries of the transcripts of a paired run. Either may be None. A warning names one
-    of the table's summaries as an example, so the two may have different texts for one cause."""
+    """For two entries of the transcripts of a paired run. Either may be None."""
     if not own or not other or own[:2] != other[:2]:
         return set()
     differing = set(own[2]) ^ set(other[2])
-    return {"equal rows", *["no fewer warnings"] * (len(own[2]) >= len(other[2])),
-            *["of frozen buckets"] * all(map(OF_FROZEN_BUCKETS.search, differing))}
+    return {"equal rows", *["of frozen buckets"] * all(map(OF_FROZEN_BUCKETS.search, differing))}
 
 
 class Finding(Exception):
