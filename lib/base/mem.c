@@ -16,6 +16,7 @@
 #include "base/check.h"
 #include "base/heap_trim.h"
 #include "base/idle_memory.h"
+#include "base/pages.h"
 
 enum {
     SMALL_PAGE_SIZE = 4096,
@@ -55,9 +56,12 @@ static void count(size_t change)
     }
 }
 
-static void discount(void *p)
+/* Returns the size of the block. */
+static size_t discount(void *p)
 {
-    count(0 - malloc_usable_size(p));
+    size_t size = malloc_usable_size(p);
+    count(0 - size);
+    return size;
 }
 
 /* Revokes idle memory before an allocation. Small allocations are batched, because reading all
@@ -142,11 +146,14 @@ void mem_give_back(void)
 
 void *mem_resize(void *p, size_t size)
 {
-    if (p != NULL) {
-        discount(p);
-    }
+    uintptr_t old_address = (uintptr_t)p;
+    size_t old_size = p != NULL ? discount(p) : 0;
     announce(size);
-    return must(realloc(p, size == 0 ? 1 : size), size);
+    void *resized = must(realloc(p, size == 0 ? 1 : size), size);
+    if ((uintptr_t)resized != old_address) {
+        pages_prefer_small(old_address, old_size);
+    }
+    return resized;
 }
 
 char *mem_strdup(const char *s)
@@ -180,7 +187,7 @@ char *mem_format(const char *format, ...)
 void mem_free(void *p)
 {
     if (p != NULL) {
-        discount(p);
+        pages_prefer_small((uintptr_t)p, discount(p));
         free(p);
     }
 }

@@ -28,11 +28,24 @@ void pages_prefer_large(void *start, size_t size)
     }
 }
 
+/* Applies to every page that the range touches. */
+static void advise_around(uintptr_t address, size_t size, int advice)
+{
+    size_t before = address % (size_t)sysconf(_SC_PAGESIZE);
+    (void)madvise((void *)(address - before), before + size, advice);
+}
+
 void pages_prefer_large_for_block(void *block, size_t size)
 {
     if (size >= (size_t)2 * MEM_LARGE_SIZE) {
-        size_t before = (uintptr_t)block % (size_t)sysconf(_SC_PAGESIZE);
-        (void)madvise((char *)block - before, before + malloc_usable_size(block), MADV_HUGEPAGE);
+        advise_around((uintptr_t)block, malloc_usable_size(block), MADV_HUGEPAGE);
+    }
+}
+
+void pages_prefer_small(uintptr_t address, size_t size)
+{
+    if (size >= MEM_LARGE_SIZE) {
+        advise_around(address, size, MADV_NOHUGEPAGE);
     }
 }
 
