@@ -50,9 +50,9 @@ def parse_arguments():
         help="fail unless one table has had all of these features")
     add("--off", action="append", default=[], choices=NAMES, metavar="FAULT",
         help="switch off this entry of known_faults.py")
+    add("--prove", action="store_true",
+        help="play until each known fault has failed a seed while its entry was off")
     modes = parser.add_mutually_exclusive_group().add_argument
-    modes("--prove", action="store_true",
-          help="play until each known fault has failed a seed while its entry was off")
     modes("--paired", action="store_true",
           help="play each seed again without retirement, tiering and fast paths, and compare")
     modes("--mixed", nargs="?", const=RELEASE, metavar="PROGRAMS",
@@ -60,6 +60,8 @@ def parse_arguments():
     arguments = parser.parse_args()
     if arguments.mixed and arguments.nodes == 1:
         parser.error("--mixed needs three nodes")
+    if arguments.mixed and arguments.prove:
+        parser.error("--mixed excuses every finding, so it can prove no fault")
     return arguments
 
 
