@@ -140,6 +140,8 @@ class TableAudit:
                 self.run.report("another tag", f"{job} of {self.name} has the site {site}",
                                 "series with rows" if has_rows else "series with only history")
             table.sites[job] = site
+        if self.old and (new_jobs := table.jobs() - self.old.jobs()):
+            self.run.observe({job: table.sites.get(job) for job in new_jobs})
 
     # --- summaries: each reader returns the measures that it has read, and totals by bucket ---
 

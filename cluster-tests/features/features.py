@@ -5,7 +5,6 @@ import argparse
 import collections
 import contextlib
 import dataclasses
-import itertools
 import pathlib
 import signal
 import sys
@@ -90,7 +89,7 @@ class Test:
             return [fault.name for fault in FAULTS
                     if fault.name not in off and fault.excuses(finding)]
         servers.prepare()
-        played = script.Script(servers, excuses)
+        played = script.Script(servers, excuses, self.arguments.paired)
         try:
             try:
                 if self.arguments.mixed:
@@ -120,7 +119,7 @@ class Test:
         facts = {"with a delete" for step, _ in played.steps
                  if isinstance(step, (Delete, Race, Truncate))}
         try:
-            for own, other in itertools.zip_longest(played.transcript, twin.transcript):
+            for own, other in played.pair_with(twin):
                 if own != other:
                     played.judge(Finding("the paired runs differ",
                                          facts | facts_of_difference(own, other),
@@ -167,7 +166,7 @@ class Test:
         meetings = sum(features.issuperset(self.arguments.meet) for features in tables)
         self.totals += Totals(
             collections.Counter(passed=1, steps=len(played.steps), short=int(played.is_cut_short),
-                                meetings=meetings),
+                                meetings=meetings, diverged=int(played.has_diverged)),
             collections.Counter(pairs.pairs_of(tables)),
             collections.Counter(set(played.met)))
         for name in sorted(played.met_alone & set(self.unproved)) if self.arguments.prove else ():
@@ -198,6 +197,8 @@ def summarize(totals):
     print(pairs.table(totals.pairs))
     print(f"{len(met)} of {len(FAULTS)} known faults occurred, of {len(cases)} reported cases:",
           ", ".join(f"{fault.name} {totals.faults[fault.name]}" for fault in met))
+    if diverged := totals.counts["diverged"]:
+        print(f"An empty series ended the paired comparison of {diverged} seeds early")
     print(f"{totals.counts['passed']} seeds passed, {totals.counts['failed']} failed;"
           f" {totals.counts['steps']} steps; {totals.counts['short']} seeds ended early")
 

@@ -73,7 +73,7 @@ class Run:
         self.features = collections.defaultdict(set)  # by the lineage of a table
         self.clients = [Client(self.cluster, node, name, script.sent)
                         for node in range(self.cluster.count)]
-        self.step = None
+        self.step, self.transcript_start = None, 0
         self.warnings, self.unexplained, self.facts = [], [], set()
         self.sources = {}  # what RESTORE has read, for the audit
 
@@ -84,17 +84,41 @@ class Run:
     def play(self, step):
         self.step, self.before, self.sources = step, self.db.copy(), {}
         self.warnings, self.unexplained, self.facts = [], [], step.facts()
+        self.transcript_start = len(self.script.transcript)
         if step.changes:
+            if self.script.is_paired:
+                self.store_first_buckets()
             # The leader makes only ten such checkpoints in a row by itself.
             index = index_of(self.ask("SELECT pg_current_wal_lsn()::text"))
             self.ask("CHECKPOINT")
         step.play(self)
         if step.changes:
+            self.observe_checkpoint(index)
             audit.audit(self)
             self.journal.append(Entry(index, step, self.before, self.db.copy()))
         for warning in self.unexplained:
             self.report("a needless warning", warning, *self.facts_of(warning),
                         *self.source_facts())
+
+    # --- paired runs ---
+
+    def observe(self, outcome):
+        """For an outcome that depends on whether the leader has removed an empty series yet."""
+        self.script.outcomes.append((self.transcript_start, outcome))
+
+    def observe_checkpoint(self, index):
+        """A change of a table without rows keeps a checkpoint only if it has an empty series."""
+        table = self.before.tables.get(getattr(self.step, "table", None))
+        if self.script.is_paired and table and not table.jobs():
+            self.observe(any(record["id"] > index
+                             for record in self.ask("SHOW CHECKPOINTS").records()))
+
+    def store_first_buckets(self):
+        """RESTORE warns of a dropped level or view only if it had stored buckets. The halves of a
+        paired run would differ if the refresher had stored the first ones in only one of them."""
+        for name, in self.ask(
+                "SELECT relname FROM pg_stat_materialized_views WHERE stored_buckets = 0").rows:
+            self.ask(f'REFRESH MATERIALIZED VIEW "{name}"')
 
     # --- requests ---
 

@@ -3,6 +3,7 @@
 
 import collections
 import dataclasses
+import itertools
 
 import audit
 import changes
@@ -83,11 +84,13 @@ def steps_of(seed, script):
 class Script:
     """'excuses' returns the known faults that a Finding is."""
 
-    def __init__(self, servers, excuses):
-        self.servers, self.excuses = servers, excuses
+    def __init__(self, servers, excuses, is_paired):
+        self.servers, self.excuses, self.is_paired = servers, excuses, is_paired
         self.runs = {}  # the main one and the neighbour
         self.steps = []  # each with the requests that it has sent
         self.sent, self.transcript = [], []
+        self.outcomes = []  # of Run.observe(), each after the position of its step's transcript
+        self.has_diverged = False  # from the other half of a paired run
         self.met = collections.Counter()  # known faults
         self.met_alone = set()  # those that were the only excuse of a finding
         self.is_cut_short = False
@@ -127,6 +130,14 @@ class Script:
         if not step.nearby and True in self.runs:
             for table in run.db.tables.values():
                 run.note(table, "neighbour")
+
+    def pair_with(self, twin):
+        """Returns the pairs of transcript entries that must be equal. They end before the first
+        step in which an empty series has given the halves different states."""
+        end = next((position for (position, own), (_, other) in zip(self.outcomes, twin.outcomes)
+                    if own != other), None)
+        self.has_diverged = end is not None
+        return itertools.zip_longest(self.transcript[:end], twin.transcript[:end])
 
     def text(self):
         """parse() reads it."""
