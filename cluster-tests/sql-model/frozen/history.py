@@ -154,6 +154,15 @@ def delete_buckets(h):
     return [statements.DeleteBuckets(view.name, *h.period(), host)]
 
 
+def recompute(h):
+    """The source has rows for frozen buckets only if they came late, so half of these add some."""
+    if h.chance(0.5):
+        return [statements.Recompute(h.view().name, *h.period())]
+    first = h.times[0] - h.rng.choice([1, 40, 400]) * DAY
+    return [*writes.insert(h, h.table, 25),
+            statements.Recompute(h.view().name, first, h.period()[1])]
+
+
 def expire(h):
     names = [name for name in [TABLE, *(view.name for view in h.views)] if h.chance(0.5)]
     options = h.rng.choice(["", "", ", initial_start => now() - interval '1 hour'"])
@@ -189,7 +198,7 @@ ROUND = [
     (14, alter_table), (3, lambda h: [statements.Rename(h.rng.choice(["ts", "host", "v"]))]),
     (22, write), (4, transaction), (3, create_view), (3, stack_view), (1, drop_view),
     (12, lambda h: [statements.DropChunks(TABLE, h.cutoff())]), (10, drop_buckets),
-    (10, lambda h: [statements.Recompute(h.view().name, *h.period())]), (4, delete_buckets),
+    (10, recompute), (4, delete_buckets),
     (10, set_policy), (8, delete_oldest),
     (2, lambda h: [statements.ExpireLater(h.rng.choice([TABLE, h.view().name]))]),
     (4, lambda h: history.maintenance(h, h.table)), (0.7, lambda h: history.kill(h, h.table)),
