@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Compares unordered scans of hypertables with a node that reads series by series."""
 
+import os
 import pathlib
 import unittest
 
@@ -111,7 +112,11 @@ class Unordered(unittest.TestCase):
             self.assertIn("Sort", node.psql(f"EXPLAIN {query}"))
 
     def test_scans_of_text_that_compresses_well_fit_into_a_small_node(self):
-        with SqlCluster(PROGRAMS, flags=["--test-parallel", "--memory=128MiB"]) as node:
+        node = SqlCluster(PROGRAMS, flags=["--test-parallel", "--memory=128MiB"])
+        # The freed memory that the address sanitizer holds back counts against the budget.
+        options = os.environ.get("ASAN_OPTIONS", "")
+        node.variables[0] = {"ASAN_OPTIONS": f"{options}:quarantine_size_mb=1"}
+        with node:
             rows = "'2026-01-01', i % 30, i, 1, repeat('at Frame.call ', 700) || i"
             node.psql(create("e", ", tsdb.segmentby = 'site'") + "ALTER TABLE e ADD trace text;"
                       + "".join(insert(i + 1, i + 300, rows) for i in range(0, 2100, 300))
