@@ -89,7 +89,7 @@ class Script:
         self.runs = {}  # the main one and the neighbour
         self.steps = []  # each with the requests that it has sent
         self.sent, self.transcript = [], []
-        self.outcomes = []  # of Run.observe(), each after the position of its step's transcript
+        self.outcomes = []  # from Run.observe(): (the step's start in the transcript, outcome)
         self.has_diverged = False  # from the other half of a paired run
         self.met = collections.Counter()  # known faults
         self.met_alone = set()  # those that were the only excuse of a finding

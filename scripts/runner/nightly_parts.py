@@ -145,8 +145,8 @@ PARTS = [
         simulate(2, 160, {"--sick": 5000, "--sick --nodes 5": 500, "--sick --nodes 1": 500})]),
     Part("modes", "SQL that spills, uses no vector instructions, or always uses threads",
          build("release", f"{PROGRAMS} tidemarkd-faulty"), [
-             # These come first. With time left by other steps, the first would play more seeds,
-             # and the checks at its end would take the time of the second.
+             # The model steps come first, so that they inherit no spare time. Their final checks
+             # grow with the seeds played, and would use up the time of the next model step.
              *(model(1.5, 4, "release", f"--mode {mode}") for mode in MODES),
              script(2, 7, "cluster-tests/sql/sql_spill.py build/release/bin"),
              *(script(0.5, 2, f"{COMPARE} build/release/bin Listed Types",
