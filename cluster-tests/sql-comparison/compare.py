@@ -206,6 +206,8 @@ class Reports(Comparison):
     switch = "query_rewrites"
 
     def test_generated_reports_have_the_same_answers(self):
+        # PostgreSQL expects one row from a filtered WITH query. Its nested loops can take minutes.
+        self.other.execute("SET enable_nestloop = off")
         seen = collections.Counter()
         for seed in seeds_of("Reports", 300, 50000):
             self.enter_mode(modes.mode_of(seed, MODE))
