@@ -411,12 +411,18 @@ enum err_code solo_make_table(struct solo *s)
     return solo_make_table_in(s, "t");
 }
 
-enum err_code solo_make_table_in(struct solo *s, const char *database)
+enum err_code solo_make_database(struct solo *s, const char *database)
 {
     struct buf body = {0};
     wire_put_str(&body, 1, database);
     enum err_code code = solo_propose(s, COMMAND_CREATE_DATABASE, buf_bytes(&body));
-    buf_reset(&body);
+    buf_deinit(&body);
+    return code;
+}
+
+enum err_code solo_add_table(struct solo *s, const char *database)
+{
+    struct buf body = {0};
     size_t table = wire_begin(&body, 1);
     wire_put_str(&body, 1, database);
     wire_put_str(&body, 2, "kv");
@@ -429,11 +435,15 @@ enum err_code solo_make_table_in(struct solo *s, const char *database)
     wire_put_uint(&body, 4, 1);
     wire_end(&body, tag);
     wire_end(&body, table);
-    if (code == ERR_OK) {
-        code = solo_propose(s, COMMAND_CREATE_TABLE, buf_bytes(&body));
-    }
+    enum err_code code = solo_propose(s, COMMAND_CREATE_TABLE, buf_bytes(&body));
     buf_deinit(&body);
     return code;
+}
+
+enum err_code solo_make_table_in(struct solo *s, const char *database)
+{
+    enum err_code code = solo_make_database(s, database);
+    return code == ERR_OK ? solo_add_table(s, database) : code;
 }
 
 static void put_values(struct buf *body, const char *name, uint64_t value, size_t count)

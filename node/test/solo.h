@@ -98,6 +98,9 @@ enum err_code solo_propose(struct solo *s, enum command_kind kind, struct bytes 
 enum err_code solo_set(struct solo *s, const char *name, const char *value);
 enum err_code solo_make_table(struct solo *s); /* t.kv: ts, v int64; tag key */
 enum err_code solo_make_table_in(struct solo *s, const char *database); /* the same, not in t */
+/* The two steps of solo_make_table_in(). */
+enum err_code solo_make_database(struct solo *s, const char *database);
+enum err_code solo_add_table(struct solo *s, const char *database);
 enum err_code solo_write(struct solo *s, int64_t time);
 /* Rows of 'count' times from 'time' on, in one write. */
 enum err_code solo_write_rows(struct solo *s, int64_t time, size_t count);

@@ -50,6 +50,32 @@ TEST(member_propose, a_new_leader_refuses_nothing_by_a_state_that_is_behind)
     solo_close(&s);
 }
 
+/* A follower may have applied the new table already, and have parsed the write with it. */
+TEST(member_propose, a_leader_refuses_nothing_by_a_state_that_lacks_a_committed_entry)
+{
+    struct solo s;
+    struct solo_ask ask = {.answered = false};
+    solo_open(&s, (struct solo_options){.wal_level = 3});
+    solo_run(&s, 1500);
+    EXPECT_OK(solo_make_database(&s, "t"));
+    uint64_t last_index = member_status(s.member).replica.last_index;
+    EXPECT_ERR(solo_write(&s, 1), ERR_NOT_FOUND);
+    EXPECT_UINT(member_status(s.member).replica.last_index, last_index);
+
+    s.hold[LANE_APPLY] = true;
+    EXPECT_ERR(solo_add_table(&s, "t"), ERR_DEADLINE);
+    EXPECT(member_status(s.member).applied_index < member_status(s.member).replica.commit_index);
+    solo_ask_write(&s, 1, &ask);
+    solo_run(&s, 100);
+    EXPECT(!ask.answered);
+    s.hold[LANE_APPLY] = false;
+    solo_run(&s, 100);
+    EXPECT(ask.answered);
+    EXPECT_OK(ask.reply.code);
+    EXPECT_INT(solo_count(&s), 1);
+    solo_close(&s);
+}
+
 /* A write of ROWS rows in parts, cut at the 'calls'-th call to the disk. False: it
  * was through by then. */
 static bool cut_large_write(unsigned level, uint64_t calls, bool power)

@@ -329,11 +329,18 @@ static const char *why_unavailable(const struct member *m)
     return m->message[0] != '\0' ? m->message : member_why_no_leader(m);
 }
 
+/* Whether another node may have applied entries that this one has not. A follower can be ahead of
+ * its leader, and send a command that fits only the newer state. */
+static bool lacks_committed_entries(const struct member *m)
+{
+    return member_leadership_is_behind(m) ||
+           (m->replica != NULL && m->applied_index < replica_status(m->replica).commit_index);
+}
+
 /* Rejects a command early if applying it would certainly fail, so that it takes no log space. Apply
- * validates again (D4). Except for ERR_FULL and ERR_UNAVAILABLE,
- * two cases are left to apply: a possible retry, whose
- * first result apply knows, and any command that reaches a new leader before it has applied the
- * earlier entries. */
+ * validates again (D4). Except for ERR_FULL and ERR_UNAVAILABLE, two cases are left to apply: a
+ * possible retry, whose first result apply knows, and a command that was validated against a state
+ * that may be outdated. */
 static bool is_refused(struct member *m, const struct command *command, struct precheck *precheck,
                        struct tsdb_load *load, struct err *e)
 {
@@ -341,7 +348,7 @@ static bool is_refused(struct member *m, const struct command *command, struct p
     if (code == ERR_FULL && command->kind == COMMAND_DELETE) {
         member_rollups_prepare_purge(m, command->body);
     }
-    bool is_certain = command->session == 0 && !member_leadership_is_behind(m);
+    bool is_certain = command->session == 0 && !lacks_committed_entries(m);
     return code != ERR_OK && (is_certain || code == ERR_FULL || code == ERR_UNAVAILABLE);
 }
 
