@@ -10,6 +10,7 @@ import os
 import pathlib
 import random
 import re
+import signal
 import sys
 import tempfile
 import time
@@ -104,6 +105,9 @@ class Case(unittest.TestCase):
     def each_says_full(self):
         texts = [node.get("message", "") for node in self.nodes.nodes().values()]
         return sum("writes are refused" in text for text in texts) == self.count
+
+    def stored_size(self, node):
+        return size_of(os.path.join(self.nodes.data(node), "tsdb"))
 
     def squeeze_node(self, node):
         """Takes the free space away, as another program would. See testkit/lossy_io.h."""
@@ -249,9 +253,6 @@ class Space(Case):
         self.fill_disks()
         self.nodes.wait("a merge that waits",
                         lambda: self.squeeze() and self.nodes.log_lines(0, 0, "merge-waits"))
-
-    def stored_size(self, node):
-        return size_of(os.path.join(self.nodes.data(node), "tsdb"))
 
     def make_room(self, statement, left):
         self.assertGreater(self.stored_size(0), 12 * MIB)
@@ -431,6 +432,26 @@ class StalledFollower(Stalls):
     def test_it_takes_a_snapshot_after_a_drop_that_it_cannot_apply(self):
         self.stall_on_big()
         self.drop_frees()
+
+    def test_it_gives_up_a_snapshot_that_does_not_fit_after_a_truncation(self):
+        self.sql("SET CLUSTER SETTING max_wal_size = '32MiB'; "
+                 "SET CLUSTER SETTING ts.checkpoint.keep = 0")
+        self.write("defaultdb", f"small v=1 {NOW}\n")
+        self.nodes.stop(self.full, signal.SIGTERM)
+        for table in "big", "bigger":
+            self.load(table, 32 * MIB)
+            self.sql("CHECKPOINT")
+        self.room = 25 * MIB
+        self.squeeze_node(self.full)
+        self.nodes.start(self.full)
+        self.nodes.wait("a snapshot that waits",
+                        lambda: self.nodes.log_lines(self.full, 0, "install-waits"))
+        self.sql("TRUNCATE big, bigger; VACUUM FULL")
+        self.recovers("small", 1)
+        # The faulty disk shows a removal only after the next sync of its directory.
+        self.sql("CHECKPOINT; CHECKPOINT")
+        self.nodes.wait("the space on all nodes", lambda: all(
+            self.stored_size(i) < 6 * MIB for i in range(self.count)))
 
 
 class ClusterStatements(Statements):

@@ -343,12 +343,20 @@ static void work_files(struct job *job)
     }
 }
 
+/* Whether the peer would now offer a newer checkpoint, which a drop may have made small enough. */
+static bool is_superseded(const struct member *m, const struct install *t)
+{
+    const struct peer *p = member_peer_find(m, t->peer);
+    return p != NULL && p->checkpoint_index > t->index && member_checkpoint_is_of_majority(m, p);
+}
+
 /* Schedules a retry when the disk is full (safety-rules.md H1) or a local file has vanished. An
  * install without a file list has not begun yet, and is abandoned instead. So is one for which the
- * replica was stopped, because the node must vote. */
+ * replica was stopped, because the node must vote, and one that is superseded. The next install
+ * reuses the fetched parts that it needs, and removes the others. */
 static void wait_for_space(struct member *m, struct install *t, const char *why)
 {
-    if (t->files == NULL || t->for_space) {
+    if (t->files == NULL || t->for_space || is_superseded(m, t)) {
         abandon(m, why);
         return;
     }
