@@ -122,11 +122,13 @@ class Case(unittest.TestCase):
         return self.each_says_full() and self.refusal()
 
     def checkpoint(self):
-        """A checkpoint that loses its reserve to another program would wait for space."""
+        """A checkpoint that loses its reserve to another program would wait for space. A slow
+        follower may get it as a snapshot."""
         sizes = [self.nodes.log_size(i) for i in range(self.count)]
         self.nodes.run("checkpoint")
         self.nodes.wait("a checkpoint on each node", lambda: all(
-            self.nodes.log_lines(i, size, " node checkpoint ") for i, size in enumerate(sizes)))
+            self.nodes.log_lines(i, size, " node checkpoint ") or
+            self.nodes.log_lines(i, size, " node installed ") for i, size in enumerate(sizes)))
 
     def fill_disks(self):
         """The logs give segments back at first, and again after a checkpoint."""
@@ -251,8 +253,9 @@ class Space(Case):
             if part < 7:
                 self.checkpoint()
         self.fill_disks()
-        self.nodes.wait("a merge that waits",
-                        lambda: self.squeeze() and self.nodes.log_lines(0, 0, "merge-waits"))
+        # A node may finish its merge in the space that its Raft log has just given back.
+        self.nodes.wait("a merge that waits", lambda: self.squeeze() and any(
+            self.nodes.log_lines(i, 0, "merge-waits") for i in range(self.count)))
 
     def make_room(self, statement, left):
         self.assertGreater(self.stored_size(0), 12 * MIB)
