@@ -52,10 +52,34 @@ static uint64_t larger(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
+static void begin_recovery(const struct member *m, struct health_signal *s)
+{
+    if (s->slow_until_ms > m->now_ms + RECOVERY_MS) {
+        s->slow_until_ms = m->now_ms + RECOVERY_MS;
+    }
+}
+
 /* --- measuring --- */
+
+/* Entries wait behind a checkpoint that lacks disk space. The end of that counts as a good interval,
+ * because an idle cluster has no later wait that could end the verdict. */
+static void follow_space(struct member *m)
+{
+    struct member_health *h = &m->health;
+    bool awaits_space = m->checkpointer.lacked_space_ms != 0;
+    if (h->awaits_space && !awaits_space) {
+        struct health_signal *s = &h->signals[SLOW_APPLY];
+        s->meter = (struct wait_meter){0};
+        s->slow_count = 0;
+        s->lagging_count = 0;
+        begin_recovery(m, s);
+    }
+    h->awaits_space = awaits_space;
+}
 
 static void follow_log(struct member *m)
 {
+    follow_space(m);
     struct replica_status s = {0};
     if (m->replica != NULL && member_age_ms(m) != UINT64_MAX) {
         s = replica_status(m->replica); /* the backlog of a start is no sickness */
@@ -202,8 +226,8 @@ static void judge(struct member *m, enum slow_cause cause)
     if (s->slow_count >= needed) {
         s->delay_ms = delay_of(m, cause);
         s->slow_until_ms = m->now_ms + WAIT_METER_MEMORY_MS;
-    } else if (!is_slow && s->slow_until_ms > m->now_ms + RECOVERY_MS) {
-        s->slow_until_ms = m->now_ms + RECOVERY_MS;
+    } else if (!is_slow) {
+        begin_recovery(m, s);
     }
     if (s->lagging_count >= needed) {
         s->lagging_until_ms = m->now_ms + LAGGING_HOLD_MS;

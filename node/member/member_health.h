@@ -85,6 +85,7 @@ struct member_health {
     uint64_t probe_ms;         /* when the next probe of the timers is due */
     uint64_t probing_until_ms; /* until then, probes are frequent */
     uint64_t overtaken_ms;     /* when a majority had finished the running checkpoint; 0: not yet */
+    bool awaits_space;         /* the running checkpoint has found the disk full */
     bool is_left_behind;       /* the disk is stalled while a majority commits without this node */
     enum health_level logged;  /* the worst level since the node was last well */
     uint64_t sick_ms;          /* when it was last not well */

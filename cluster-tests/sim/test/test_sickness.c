@@ -2,6 +2,7 @@
 /* Rules H2 to H6. Each episode passes with its rule, and fails in the stated way without it. */
 #include <inttypes.h>
 
+#include "node/member/checkpoint/member_checkpoint_schedule.h"
 #include "node/member/commit/member_propose.h"
 #include "node/member/member_health.h"
 #include "node/member/membership/member_leadership.h"
@@ -222,4 +223,41 @@ TEST(sickness, a_stalled_leader_of_an_idle_cluster_is_replaced)
     world_run(w);
     EXPECT_UINT(w->counts.fail_stops, 0);
     world_destroy(w);
+}
+
+/* The second checkpoint waits for the first, which finds no space. The cluster is idle afterwards,
+ * so no later wait can show that the node is quick. */
+static void expect_well_after_full_disk(uint64_t full_ms)
+{
+    test_context("full for %" PRIu64 " ms", full_ms);
+    struct world *w = open_scene(&(struct world_options){.seed = 1});
+    struct node *others[2];
+    struct node *first = wait_for_leader(w, others);
+    struct node *full = others[0];
+    stop_clients(w);
+    stop_checkpoints(first);
+    fake_disk_fail(full->disk, (struct fake_disk_fault){.call = FAKE_DISK_WRITE,
+                                                        .path = "/tsdb/",
+                                                        .nth = 1,
+                                                        .for_ever = true,
+                                                        .code = ERR_NO_SPACE});
+    member_checkpoint_propose_plain(first->member);
+    member_checkpoint_propose_plain(first->member);
+    world_run_for(w, full_ms * WORLD_MS);
+    EXPECT(member_status(full->member).disk_full);
+    EXPECT(member_sickness(full->member).is_slow);
+    fake_disk_clear_faults(full->disk);
+    for (uint64_t since_us = w->now_us; member_status(full->member).disk_full;) {
+        run_step(w, since_us, 10 * WORLD_MS);
+    }
+    world_run_for(w, 6 * WORLD_SECOND);
+    EXPECT_STR(member_status(full->member).message, "");
+    EXPECT(!member_sickness(full->member).is_slow);
+    world_destroy(w);
+}
+
+TEST(sickness, a_wait_for_disk_space_leaves_no_slow_node_behind)
+{
+    expect_well_after_full_disk(2500);
+    expect_well_after_full_disk(8000); /* long enough for the node to try a peer's checkpoint */
 }
