@@ -341,8 +341,9 @@ class Update(Step):
         selects = self.where.selector(table)
         run.note(table, "update")
         if self.field == "site":
-            table.sites |= {row.job: self.value for row in table.rows + table.expired()
-                            if selects(row)}
+            # It also changes a series that has only frozen buckets, of history or of a view.
+            table.sites |= {row.job: self.value for holder in (table, *table.summaries())
+                            for row in holder.rows if selects(row)}
             run.told(table.views, OFFSET)
             return
         if self.field == "job":

@@ -16,6 +16,8 @@ class Outcome:
     doubtful: int = 0  # rows of a table without a key that may be versions of each other
     doubled: int = 0  # added rows of which the live table has another version
     new_columns: list = dataclasses.field(default_factory=list)
+    # Each live row, and the lineage of a column, for which a copied bucket has an older value.
+    stale: list = dataclasses.field(default_factory=list)
 
 
 def exact_copy(source):
@@ -97,6 +99,26 @@ def add_rows(outcome):
     table.rows = table.rows + outcome.added
 
 
+def copy_old_values(outcome):
+    """An old frozen bucket of history replaces a live one that counts only the rows that the source
+    stores. The old bucket may have earlier values of these rows, if an UPDATE did not reach it."""
+    table, source = outcome.table, outcome.source
+
+    def bucket_of(row):
+        return table.kind.has_tags and row.job, floor(row.time, source.history.width)
+
+    def contents(rows):
+        return collections.Counter((row.key, *sorted(row.values.items())) for row in rows)
+    stored, live = (grouped(holder.rows, bucket_of) for holder in (source, table.history))
+    copied = {key for key, rows in live.items() if key[1] < source.history.frozen_until
+              and contents(rows) == contents(stored.get(key, []))}
+    old = {(row.id, row.key): row for row in source.history.rows if bucket_of(row) in copied}
+    outcome.stale = [(row, lineage) for row in table.history.rows
+                     for lineage, value in old.get((row.id, row.key), row).values.items()
+                     if row.values.get(lineage, value) != value]
+    table.history.rows = [old.get((row.id, row.key), row) for row in table.history.rows]
+
+
 def add_to_summary(outcome, live_rows, summary, old_summary):
     """A row that the summary counts already is not counted twice. If it has expired, it gets the
     values that it lacks. So does a late row in history, for the columns that come back."""
@@ -170,6 +192,8 @@ def merged(source, live, taken_views):
         if name not in table.views and name not in taken_views:
             table.views[name] = dataclasses.replace(view, rows=live.rows)
     add_rows(outcome)
+    if source.history:
+        copy_old_values(outcome)
     if table.history:
         add_to_summary(outcome, live.rows, table.history, source.history)
     for name, view in table.views.items():

@@ -11,6 +11,7 @@ import restored
 from audit import AS_THEY_WERE, DIFFERING
 from changes import Delete, DropChunks, Expire, Truncate, Update, Write, note_announcements
 from definitions import Drop, DropDatabase, begin_history
+from model import floor, timestamp
 from run import GAP, QUOTAS, Astray, index_of
 from step import Step, step
 
@@ -255,6 +256,8 @@ class Judge:
         if isinstance(self.run.journal[self.position].step, Update) and not any(
                 has_lost(before, after) for _, before, after in changes):
             others = []  # the source was kept for an update that assigned the present values
+        if self.is_update_newest(name, source, changes):
+            others = []
         if self.live.tables.get(name, source).columns != source.columns:
             others = []  # a RESTORE from another source has followed the drop
         if not error.startswith(REFUSALS) or not re.search(r"\bAS\b", error):
@@ -262,6 +265,20 @@ class Judge:
         elif self.statement.new or (len(others) == 1 and isinstance(others[0], SINGLE_MISTAKES)
                                     and "created again" not in facts):
             self.run.report("a needless refusal", error, source.kind_name, *facts)
+
+    def is_update_newest(self, name, source, changes):
+        """RESTORE TABLE refuses if its newest checkpoint was kept for an UPDATE. That holds also
+        if the UPDATE has changed no value, and so is missing from 'changes'. A later small DELETE
+        has no checkpoint, and the statement must say so."""
+        first = self.run.journal[self.position]
+        return (self.statement.table and not self.statement.label
+                and isinstance(first.step, Update)
+                and first.before.tables[first.step.table] is source
+                and not any(isinstance(entry.step, SINGLE_MISTAKES)
+                            and entry.step.needs_checkpoint(before, after)
+                            for entry, before, after in changes)
+                and self.reply.error.startswith("55000: the checkpoint precedes an update")
+                and self.run.told([name], "^a later change has no checkpoint: .*delete"))
 
     def restore(self, name, source, live, facts):
         run = self.run
@@ -297,6 +314,7 @@ class Judge:
         run.note(table, "RESTORE")
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
+        self.check_gaps(name, outcome, facts)
         self.explain_warnings(name, live, outcome, taken)
         if not self.statement.label and not self.statement.new:
             self.judge_choice(name, source, table, facts)
@@ -332,6 +350,20 @@ class Judge:
             run.report("differing rows are not reported", f"{outcome.differing} of {name}", *facts)
         if outcome.doubtful and not run.told([name], rf"\b{outcome.doubtful}\b"):
             run.report("doubtful rows are not reported", f"{outcome.doubtful} of {name}", *facts)
+
+    def check_gaps(self, name, outcome, facts):
+        """A bucket that an UPDATE has not reached comes back with its gap."""
+        table = outcome.table
+        if not outcome.stale or "changes" not in outcome.source.history.announced:
+            return
+        row, lineage = outcome.stale[0]
+        start = floor(row.time, table.history.width)
+        query = (f"SELECT sum({table.name_of(lineage)}) FROM {name}"
+                 f" WHERE time >= '{timestamp(start)}'"
+                 f" AND time < '{timestamp(start + table.history.width)}'"
+                 + f" AND job = '{row.job}'" * table.kind.has_tags)
+        if not self.run.ask(query).warnings:
+            self.run.report("a gap is not restored", query, *facts)
 
     def explain_warnings(self, name, live, outcome, taken):
         run, table = self.run, outcome.table
