@@ -254,8 +254,9 @@ class Run:
         if name == "ts.dedup.rule":
             self.oracle.connection.execute(f"SET model.rule = {value}")
 
-    def on_both(self, text, send, kind=None):
-        """send(cursor, text) must give the same result or the same SQLSTATE on both servers."""
+    def on_both(self, text, send, kind=None, alternatives=()):
+        """send(cursor, text) must give the same result or the same SQLSTATE on both servers.
+        'alternatives' has the pairs of Tidemark's and the oracle's SQLSTATE that may differ."""
         def outcome(connection, is_oracle):
             try:
                 return self.patiently(connection, lambda: send(
@@ -265,7 +266,7 @@ class Run:
                     raise
                 return None, error.sqlstate, error.diag.message_primary
         expected, own = outcome(self.oracle.connection, True), outcome(self.own, False)
-        if own[:2] != expected[:2]:
+        if own[:2] != expected[:2] and (own[1], expected[1]) not in alternatives:
             raise Difference(f"{own[1] or 'a result'} instead of {expected[1] or 'another result'}",
                              f"\n  Tidemark: {own[2] or own[0]}"
                              f"\n  the oracle: {expected[2] or expected[0]}")

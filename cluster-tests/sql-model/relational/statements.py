@@ -25,6 +25,7 @@ class Statement:
     is_ordered: bool = True  # whether the order in which it meets rows is defined
     is_divisible: bool = False  # whether any of its rows satisfy the constraints without the others
     then_in_oracle: str = ""  # what Tidemark does along with it
+    alternatives: tuple = ()  # for Run.on_both(); trial.py finds them
 
     def is_definition(self):
         return self.text.startswith(("CREATE", "ALTER", "DROP"))
@@ -39,7 +40,7 @@ class Statement:
         return results
 
     def compare(self, run):
-        results = run.on_both(self.text, self.send, self.kind)
+        results = run.on_both(self.text, self.send, self.kind, self.alternatives)
         if results and has_no_row(results):
             run.kinds[self.kind, NO_ROW] += 1
         if results and self.then_in_oracle:

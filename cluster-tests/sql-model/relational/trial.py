@@ -5,6 +5,9 @@ PostgreSQL checks row by row and reports the first violation that it meets. Tide
 result of the whole statement. They must agree only if all violations have one SQLSTATE, and if one
 of them remains at the end of the statement. So a trial drops each constraint that the statement
 violates until the statement succeeds, and then expects that they cannot be added again.
+
+An upsert that names a key twice and also violates a constraint may fail with either error. If
+PostgreSQL meets the repeated key first, the trial finds the violations that this error hides.
 """
 
 import contextlib
@@ -20,6 +23,20 @@ NOT_NULL_VIOLATION, UNIQUE_VIOLATION, SEQUENCE_EXHAUSTED = "23502", "23505", "22
 PENDING_CHECKS = "55006"  # PostgreSQL alters no table whose deferred checks have not run
 NOT_SENT = (None, "57014")  # psycopg cannot give a value the type of its column
 RELAXED_MAX = 4
+REPEATED_KEY, CHECK_VIOLATION = "21000", "23514"
+ROW_ERRORS = (REPEATED_KEY, NOT_NULL_VIOLATION, UNIQUE_VIOLATION, CHECK_VIOLATION)
+# Reports the number of each row that is proposed for a table, and skips the rows with some numbers.
+SKIPPING = """
+    SET LOCAL model.proposed = 0;
+    CREATE FUNCTION skip_proposed() RETURNS trigger LANGUAGE plpgsql AS $$
+    DECLARE n int := current_setting('model.proposed')::int + 1;
+    BEGIN
+        PERFORM set_config('model.proposed', n::text, true);
+        RAISE INFO 'proposed row %', n;
+        RETURN CASE WHEN n <> ALL (ARRAY{skipped}::int[]) THEN NEW END;
+    END $$;
+    CREATE TRIGGER skip_proposed BEFORE INSERT ON {table}
+        FOR EACH ROW EXECUTE FUNCTION skip_proposed()"""
 
 
 class Undefined(Exception):
@@ -125,8 +142,44 @@ class Trial:
             if error and error.sqlstate != first.sqlstate:
                 raise Undefined
 
+    def upserted_table(self):
+        text = self.step.text
+        if text.startswith("EXECUTE"):
+            (text,) = self.connection.execute("SELECT statement FROM pg_prepared_statements"
+                                              " WHERE name = %s", [text.split()[1]]).fetchone()
+        return re.findall(r"INSERT INTO (\w+)", text)[-1]  # a staged upsert has two
+
+    def upsert_without(self, skipped):
+        """Returns the upsert's SQLSTATE or None, and the number of the last row that it reached."""
+        table, numbers = self.upserted_table(), []
+
+        def note(notice):
+            numbers.extend(map(int, re.findall(r"^proposed row (\d+)", notice.message_primary)))
+        with self.undone():
+            self.connection.execute(SKIPPING.format(table=table, skipped=skipped))
+            self.connection.add_notice_handler(note)
+            try:
+                self.step.send(self.connection.cursor(),
+                               answers.dialect(self.step.text, postgres=True))
+            except psycopg.Error as error:
+                return error.sqlstate, numbers[-1]
+            finally:
+                self.connection.remove_notice_handler(note)
+        return None, numbers[-1]
+
+    def hidden_violations(self):
+        """The SQLSTATEs of the constraints that an upsert with a repeated key violates. Each round
+        leaves out one more failing row."""
+        states, skipped = set(), []
+        while True:
+            state, number = self.upsert_without(skipped)
+            states.add(state)
+            if state not in ROW_ERRORS or number in skipped:
+                return sorted(state for state in states if state and state.startswith("23"))
+            skipped.append(number)
+
     def sqlstate(self):
-        """NO_ROW or None if the statement succeeds. Raises Undefined."""
+        """NO_ROW or None if the statement succeeds. Sets its alternatives. Raises Undefined."""
         with self.undone():
             error = self.error_of(self.step.text, self.step.send)
         if self.has_drawn and not self.step.is_ordered:
@@ -142,4 +195,7 @@ class Trial:
             self.expect_only_exhaustion()
         elif error.sqlstate.startswith("23") and not self.step.is_definition():
             self.expect_lasting(error)
+        elif error.diag.source_function == "ExecOnConflictUpdate":  # a repeated key
+            self.step.alternatives = tuple((state, REPEATED_KEY)
+                                           for state in self.hidden_violations())
         return error.sqlstate
