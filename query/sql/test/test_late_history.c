@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/session/session_state.h"
-#include "sql/test/views_fixture.h"
+#include "sql/test/restore_fixture.h"
 
 #define TOTALS "SELECT k, count(*), sum(v) FROM r WHERE ts > '-infinity' GROUP BY k ORDER BY k"
 #define KEEP_SHORT "ALTER TABLE r KEEP ROWS FOR 30d, 1d FOR 90d, 7d FOREVER"
@@ -107,5 +107,77 @@ TEST(late_history, a_rewrite_makes_no_counted_row_late)
     PREPARE(c, "ALTER TABLE r ALTER v TYPE numeric");
     PREPARE(c, "INSERT INTO r VALUES ('2023-11-01 1:00Z', 4, 'b')");
     EXPECT_RUN(c, TOTALS, "a|736|736\nb|2|6");
+    session_fixture_close(&f);
+}
+
+#define ADD_DEFAULT "ALTER TABLE r ADD w int DEFAULT 7"
+#define SUM_OF_W "SELECT sum(w) FROM r WHERE ts > '-infinity' AND ts < '2023-12-11Z'"
+#define LATE_ROW "INSERT INTO r VALUES ('2023-11-01 1:00Z', 1, 'b')"
+#define PURGE "DELETE FROM r WHERE ts < '2023-12-10 7:00Z'"
+
+TEST(late_history, a_default_leaves_a_gap_where_frozen_buckets_count_stored_rows)
+{
+    static const char *const changes[] = {
+        PURGE,                                           /* leaves two rows of a frozen bucket */
+        LATE_ROW "; ALTER TABLE r ALTER v TYPE numeric", /* joins the row with its bucket */
+        "BEGIN; " LATE_ROW};
+    for (size_t i = 0; i < 2 * SQL_COUNT(changes); i++) {
+        struct session_fixture f;
+        struct session_client *c = open_for_backfill(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE);
+        PREPARE(c, changes[i / 2]);
+        EXPECT_RUN(c, ADD_DEFAULT ", ADD x int", "WARNING 01000\nALTER TABLE");
+        EXPECT_CONTAINS(c->message, "the history of \"w\" lacks the default");
+        PREPARE(c, "COMMIT");
+        for (int round = 0; round < 2; round++) {
+            EXPECT_CONTAINS(session_run(c, SUM_OF_W), "WARNING 01000");
+            EXPECT_CONTAINS(c->message, "the history of \"r\" lacks \"w\" from 2023-1");
+            EXPECT_RUN(c, "SELECT sum(w) FROM r WHERE ts >= '2023-12-11Z'", "588");
+            EXPECT_RUN(c, "SELECT count(x), max(v) FROM r WHERE ts > '-infinity'", "0|1");
+            expire_rows(&f);
+        }
+        session_fixture_close(&f);
+    }
+}
+
+TEST(late_history, a_default_leaves_no_gap_for_expired_rows_or_rows_that_stay_late)
+{
+    struct session_fixture f;
+    struct session_client *c = open_for_backfill(&f, REPLACING_TABLE);
+    PREPARE(c, LATE_ROW);
+    EXPECT_RUN(c, ADD_DEFAULT, "ALTER TABLE");
+    EXPECT_RUN(c, SUM_OF_W, "231");
+    expire_rows(&f);
+    EXPECT_RUN(c, SUM_OF_W, "231");
+    session_fixture_close(&f);
+}
+
+TEST(late_history, restore_of_a_dropped_column_does_not_close_the_gap_of_a_default)
+{
+    struct restore_fixture f;
+    struct session_client *c = open_for_backfill(&f.session, REPLACING_TABLE);
+    f.backups.open = open_backup;
+    c->session->backend.backups = &f.backups;
+    PREPARE(c, "ALTER TABLE r ADD w int");
+    PREPARE(c, "INSERT INTO r (ts, k, w) VALUES ('2023-11-01 1:00Z', 'b', 100); "
+               "ALTER TABLE r ALTER v TYPE numeric");
+    restore_fixture_back_up(&f);
+    PREPARE(c, "ALTER TABLE r DROP w");
+    PREPARE(c, ADD_DEFAULT);
+    PREPARE(c, "RESTORE TABLE r FROM BACKUP '/b'");
+    EXPECT_RUN(c, "SET read_history = off; SELECT w FROM r WHERE k = 'b'; RESET read_history",
+               "SET\n7\nRESET");
+    EXPECT_CONTAINS(session_run(c, SUM_OF_W " AND k = 'b'"), "WARNING 01000");
+    EXPECT_CONTAINS(c->message, "the history of \"r\" lacks \"w\"");
+    session_fixture_close(&f.session);
+}
+
+TEST(late_history, a_default_does_not_warn_before_cluster_version_6)
+{
+    struct session_fixture f;
+    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, KEEP_SHORT);
+    PREPARE(c, "SET client_min_messages = warning");
+    PREPARE(c, PURGE);
+    EXPECT_RUN(c, ADD_DEFAULT, "ALTER TABLE");
+    EXPECT_RUN(c, SUM_OF_W, "NULL");
     session_fixture_close(&f);
 }

@@ -279,6 +279,68 @@ static void end_casts(struct numeric_caster *k)
     sql_context_deinit(&k->context);
 }
 
+/* --- the default of a new column --- */
+
+/* Whether the field is a new column with history, to which the rewrite gives values. */
+static bool gets_default(const struct view_successors *s, struct declared_index index)
+{
+    struct table_field field = table_declared_field(s->added, index);
+    struct stored_index before;
+    if (field.is_tag || field.declared->lacks_history ||
+        table_find_field(s->removed, bytes_str(field.name), &before)) {
+        return false;
+    }
+    const struct sql_target *target = s->rows->targets.items[index.in_declaration];
+    return target->value->kind != SQL_NODE_NULL;
+}
+
+static bool adds_default(const struct view_successors *s)
+{
+    bool adds = false;
+    for (size_t i = 0; i < table_declared_count(s->added); i++) {
+        adds |= gets_default(s, (struct declared_index){i});
+    }
+    return adds;
+}
+
+/* A stored row gets the default, but a frozen bucket that counts the row already does not. The
+ * cause is not GAP_NOT_KEPT, because RESTORE would close that gap when it fills the buckets from a
+ * dropped column of the same name. Returns whether the hidden level has got gaps. */
+static bool put_default_gaps(const struct view_successors *s, const struct table *level,
+                             const struct table *hidden, const struct late_plan *plan)
+{
+    if (sql_failed(s->x->context) || !adds_default(s) ||
+        catalog_cluster_version(s->x->context->catalog) < CLUSTER_VERSION_6) {
+        return false;
+    }
+    struct rollup_gap gap = {.cause = GAP_CONVERTED,
+                             .subject = GAP_OF_COLUMN,
+                             .functions = GAP_ALL_FUNCTIONS,
+                             .times = late_plan_find_settled(plan, s->x, level)};
+    struct bucket_writer w = {
+        .x = s->x, .view = hidden, .commit = view_successors_commit_apart, .owner = s->removed};
+    for (struct declared_index i = {0}; i.in_declaration < table_declared_count(s->added);
+         i.in_declaration++) {
+        if (gets_default(s, i)) {
+            gap.id = s->added->columns[table_declared_field(s->added, i).place].id;
+            bucket_writer_put_gap(&w, s->added, &gap, false);
+        }
+    }
+    bucket_writer_end(&w);
+    return gap.times.first <= gap.times.last;
+}
+
+static void warn_of_defaults(const struct view_successors *s)
+{
+    for (struct declared_index i = {0}; i.in_declaration < table_declared_count(s->added);
+         i.in_declaration++) {
+        if (gets_default(s, i)) {
+            warn(s, table_declared_field(s->added, i).name,
+                 "lacks the default of the stored rows that frozen buckets already count");
+        }
+    }
+}
+
 /* --- copying --- */
 
 /* The caller owns the result. */
@@ -320,6 +382,7 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
     struct late_plan plans[ROLLUP_LEVELS_MAX];
     late_plans_make(s, levels, count, plans);
     uint64_t parent_id = 0;
+    bool lacks_defaults = false;
     if (count != s->added->declared.history.level_count) {
         (void)sql_transaction_ask_rerun(x->transaction, x->context, "the history has changed");
     }
@@ -350,6 +413,7 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
             view_successors_copy_buckets(&of_level, levels[i], hidden, tags, pace, converter);
             late_view_deinit(&source);
             finish_level(s, levels[i], hidden, &plans[i], has_rounded);
+            lacks_defaults |= put_default_gaps(s, levels[i], hidden, &plans[i]);
             end_casts(&caster);
             bucket_converter_close(converter);
         }
@@ -359,5 +423,8 @@ void history_successors_copy(const struct view_successors *s, const struct rollu
         if (has_rounded[i]) {
             warn_of_rounding(s, s->added->columns[i].name);
         }
+    }
+    if (lacks_defaults && !sql_failed(x->context)) {
+        warn_of_defaults(s);
     }
 }

@@ -125,6 +125,44 @@ void late_plans_make(const struct view_successors *s, const struct table *const 
     }
 }
 
+static bool has_time(struct time_range r, int64_t time)
+{
+    return r.first <= time && time <= r.last;
+}
+
+struct time_range late_plan_find_settled(const struct late_plan *plan, struct sql_execution *x,
+                                         const struct table *level)
+{
+    const struct rollup_state *state = rollups_find(x->view->version->rollups, level->id);
+    struct time_range settled = no_times;
+    if (state == NULL || state->frozen == INT64_MIN) {
+        return settled;
+    }
+    const struct table *t = catalog_table_of_id(sql_view_catalog(x->view), state->source_id);
+    const struct time_range frozen = {INT64_MIN, state->frozen - 1};
+    struct bucket_walk rows;
+    bucket_walk_init(&rows, x->context, x->view, level, 0);
+    struct series_cursor *all =
+        series_cursor_open(x->view, t, series_between(frozen.first, frozen.last));
+    for (const struct series *s;
+         sql_continue(x->context) && (s = series_cursor_next(all)) != NULL;) {
+        bucket_walk_begin(&rows, s, frozen);
+        for (int64_t start = bucket_walk_seek(&rows, frozen.first); start != BUCKET_WALK_END;
+             start = bucket_walk_seek(&rows, start + 1)) {
+            if (!has_time(plan->late, start) || has_time(plan->joined, start)) {
+                widen(&settled, start, rollup_round_up(&state->scale, start + 1) - 1);
+            }
+        }
+    }
+    struct err e;
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(x->context, &e);
+    }
+    bucket_walk_check(&rows);
+    bucket_walk_deinit(&rows);
+    return settled;
+}
+
 static void mark(const struct bucket_writer *w, struct time_range times)
 {
     if (times.first <= times.last && !sql_failed(w->x->context)) {

@@ -84,6 +84,10 @@ struct late_plan {
 /* Makes a plan for each level. The levels begin with the finest. */
 void late_plans_make(const struct view_successors *s, const struct table *const *levels,
                      size_t count, struct late_plan *plans);
+/* Encloses the frozen buckets of 'level' that have stored rows which do not stay late. Reads take
+ * nothing from such rows. The result may be empty. A failed read fails the statement. */
+struct time_range late_plan_find_settled(const struct late_plan *plan, struct sql_execution *x,
+                                         const struct table *level);
 /* Commits the late marks of the writer's hidden level, which must have its buckets. */
 void late_plan_mark(const struct late_plan *plan, const struct bucket_writer *w);
 
