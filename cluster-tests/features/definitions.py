@@ -198,6 +198,9 @@ class AddColumn(OfColumn):
             for holder in (table, *table.summaries()):
                 holder.rows = [row if holder is not table and row.time < holder.frozen_until
                                else row.having(column.lineage, self.default) for row in holder.rows]
+            if table.history and any(row.time < table.history.frozen_until for row in table.rows):
+                if run.told([self.column], "lacks the default"):
+                    table.history.announced |= {column.lineage}
         note_announcements(run, self.table)
 
     def facts(self):
