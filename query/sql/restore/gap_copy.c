@@ -126,6 +126,30 @@ void gap_copy_commit_lack(struct restorer *r, const struct table *t, const struc
     bucket_writer_end(&w);
 }
 
+/* The cause is that of a rewrite which adds the column, so no later RESTORE closes the gap. */
+void gap_copy_commit_default(struct restorer *r, struct restore_item *table,
+                             const struct bucket_map *map, size_t place, struct time_range times)
+{
+    if (times.first > times.last) {
+        return;
+    }
+    const struct column *column = &map->fields.live->columns[place];
+    struct bucket_writer w = restore_bucket_writer(r, map->live);
+    bucket_writer_put_gap(
+        &w, map->fields.live,
+        &(struct rollup_gap){GAP_CONVERTED, GAP_OF_COLUMN, column->id, GAP_ALL_FUNCTIONS, 0, times},
+        false);
+    bucket_writer_end(&w);
+    if (!sql_failed(r->x->context) && !sql_names_have(table->defaulted, column->name)) {
+        sql_names_add(r->x->arena, &table->defaulted,
+                      sql_string(r->x->arena, bytes_str(column->name)));
+        RESTORE_WARN(r,
+                     "the history of \"%s\" lacks the default of \"%s\" for the restored rows that "
+                     "frozen buckets already count",
+                     table->name, column->name);
+    }
+}
+
 /* Returns the start of the level's first bucket in 'times', or else times.last. A failed read can
  * only make the result later. */
 static int64_t first_bucket(struct sql_context *c, const struct tsdb_view *v, const struct table *t,

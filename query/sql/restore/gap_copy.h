@@ -26,6 +26,10 @@ void gap_copy_commit(const struct gap_copy *g, struct restorer *r, const struct 
 /* Commits a gap of whole rows. */
 void gap_copy_commit_lack(struct restorer *r, const struct table *t, const struct table *view,
                           struct time_range times);
+/* Commits a gap of a live column whose default the restored rows of 'table' get, and warns once for
+ * each column. Does nothing if 'times' is empty. */
+void gap_copy_commit_default(struct restorer *r, struct restore_item *table,
+                             const struct bucket_map *map, size_t place, struct time_range times);
 /* If a level was dropped after the source was taken, commits a gap for the newer rows that have
  * expired without it. */
 void gap_copy_commit_absence(struct restorer *r, const struct restore_item *item);

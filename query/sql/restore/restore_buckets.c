@@ -38,6 +38,11 @@ struct view_restore {
     struct bucket_walk old_buckets;
     struct bucket_walk old_inputs; /* what the rows or finer buckets of the source give */
     struct bucket_walk live_buckets;
+    /* For each live column: the buckets that lack its default. NULL: no row gets one, and the next
+     * two walks are not used. */
+    struct time_range *defaults;
+    struct bucket_walk old_rows;
+    struct bucket_walk live_rows;
     struct bucket_merge merges[2];
     struct bucket_writer writer;
     struct bucket_sum sum;
@@ -181,14 +186,102 @@ static bool merge(struct view_restore *k, int64_t old_start, struct bucket_words
     return false;
 }
 
+/* --- the default of a column that the source lacks --- */
+
+static bool gets_default(const struct field_map *f, size_t place)
+{
+    return declared_has_default(&f->live->columns[place].declared) &&
+           field_map_old_column(f, place) == FIELD_MISSING;
+}
+
+static void begin_defaults(struct view_restore *k, const struct tsdb_view *v)
+{
+    const struct restore_item *table = restore_table_of(k->restorer, k->item);
+    const struct field_map *f = &k->map.fields;
+    bool gets = false;
+    for (size_t i = 1; i < f->live->column_count; i++) {
+        gets |= gets_default(f, i);
+    }
+    if (!gets || !table_is_history(k->old) || table == NULL || table->has_rows_back ||
+        catalog_cluster_version(v->version->catalog) < CLUSTER_VERSION_6) {
+        return;
+    }
+    k->defaults = mem_array(f->live->column_count, sizeof *k->defaults);
+    for (size_t i = 0; i < f->live->column_count; i++) {
+        k->defaults[i] = GAP_COPY_NO_TIMES;
+    }
+    bucket_walk_init(&k->old_rows, k->restorer->x->context, k->source->view, k->old, 0);
+    bucket_walk_init(&k->live_rows, k->restorer->x->context, v, k->map.live, 0);
+}
+
+/* Whether the source stores rows of the bucket that the live table lacks and takes. Invalidates the
+ * last converted bucket. */
+static bool gets_rows_back(struct view_restore *k, int64_t old_start)
+{
+    const struct rollup_definition *d = &k->map.live->declared.rollup;
+    struct bucket_words old;
+    if (bucket_walk_seek(&k->old_rows, old_start) != old_start || !convert(k, &k->old_rows, &old) ||
+        bucket_row_span(d, old).last < restore_table_of(k->restorer, k->item)->first_time) {
+        return false;
+    }
+    return bucket_walk_seek(&k->live_rows, old.start) != old.start ||
+           !may_include(d, bucket_walk_current(&k->live_rows), old);
+}
+
+/* Each measure begins with its count of values. False for a column without history. */
+static bool counts_nulls(const struct rollup_definition *d, struct bucket_words b,
+                         uint32_t column_id)
+{
+    for (size_t i = 0, word = 1; i < d->measure_count; i++) {
+        if (d->measures[i].column_id == column_id) {
+            return b.words[word] < b.words[LEVEL_WORD_ROWS];
+        }
+        word += rollup_measure_word_count(&d->measures[i]);
+    }
+    return false;
+}
+
+/* The frozen bucket 'b' takes nothing from the restored rows, because it counts them already. It
+ * has their default only if it froze after the column was added. */
+static void note_defaults(struct view_restore *k, struct bucket_words b)
+{
+    const struct field_map *f = &k->map.fields;
+    for (size_t i = 1; i < f->live->column_count; i++) {
+        if (gets_default(f, i) &&
+            counts_nulls(&k->map.live->declared.rollup, b, f->live->columns[i].id)) {
+            gap_copy_note(&k->defaults[i], k->map.live, b.start);
+        }
+    }
+}
+
+static void end_defaults(struct view_restore *k)
+{
+    if (k->defaults == NULL) {
+        return;
+    }
+    for (size_t i = 1; i < k->map.fields.live->column_count; i++) {
+        gap_copy_commit_default(k->restorer, restore_table_of(k->restorer, k->item), &k->map, i,
+                                k->defaults[i]);
+    }
+    bucket_walk_deinit(&k->old_rows);
+    bucket_walk_deinit(&k->live_rows);
+    mem_free(k->defaults);
+    k->defaults = NULL;
+}
+
+/* --- copying --- */
+
 /* After a failed read, a missing bucket does not mean that there is none. */
 static bool has_read(const struct view_restore *k)
 {
     struct sql_context *c = k->restorer->x->context;
     const struct err *old =
         k->old_buckets.failure.code != ERR_OK ? &k->old_buckets.failure : &k->old_inputs.failure;
+    const struct err *live =
+        k->live_buckets.failure.code != ERR_OK ? &k->live_buckets.failure : &k->live_rows.failure;
+    old = old->code != ERR_OK ? old : &k->old_rows.failure;
     return !sql_failed(c) && (old->code == ERR_OK || restore_source_fail(k->source, old)) &&
-           (k->live_buckets.failure.code == ERR_OK || sql_fail_with(c, &k->live_buckets.failure));
+           (live->code == ERR_OK || sql_fail_with(c, live));
 }
 
 /* Passes the live buckets that start in [from, end), for which the source has none. */
@@ -204,15 +297,23 @@ static void copy_buckets(struct view_restore *k)
     struct bucket_words b;
     int64_t passed = INT64_MIN;
     for (int64_t start = bucket_walk_seek(&k->old_buckets, INT64_MIN);
-         start != BUCKET_WALK_END && has_read(k) && convert(k, &k->old_buckets, &b);
+         start != BUCKET_WALK_END && has_read(k);
          start = bucket_walk_seek(&k->old_buckets, start + 1)) {
+        bool has_defaults = k->defaults != NULL && gets_rows_back(k, start);
+        if (!convert(k, &k->old_buckets, &b)) {
+            break;
+        }
         pass_live(k, passed, b.start);
         passed = b.start + 1;
         bool is_missing = bucket_walk_seek(&k->live_buckets, b.start) != b.start;
         if (is_missing) {
             gap_copy_note(&k->gaps.copied, k->map.live, b.start);
         }
-        if ((is_missing || merge(k, start, &b)) && has_read(k)) {
+        bool changes = is_missing || merge(k, start, &b);
+        if (has_defaults && has_read(k)) {
+            note_defaults(k, changes ? b : live_bucket(k));
+        }
+        if (changes && has_read(k)) {
             bucket_writer_put(&k->writer, b);
             k->uncounted += b.start < k->seen ? 1 : 0;
         }
@@ -244,6 +345,10 @@ static void copy_series(struct view_restore *k, const struct tsdb_view *v,
     bucket_walk_begin(&k->live_buckets, live, times);
     bucket_walk_begin(&k->old_buckets, k->series, old_times);
     bucket_walk_begin(&k->old_inputs, k->series, old_times);
+    if (k->defaults != NULL) {
+        bucket_walk_begin(&k->old_rows, k->series, old_times);
+        bucket_walk_begin(&k->live_rows, live, times);
+    }
     const struct table *t = k->map.fields.live;
     const char *lacking = lacking_tag(k);
     struct buf *record = bucket_writer_begin_series(&k->writer, times.last + 1);
@@ -298,6 +403,7 @@ static void copy_some(struct view_restore *k, const struct tsdb_view *v, const s
                   ? rollup_time_at(view->store, (int64_t)(k->source->previous->time_us / 1000))
                   : INT64_MIN;
     bucket_walk_init(&k->live_buckets, c, v, view, stored_id_of(v, view->id));
+    begin_defaults(k, v);
     for (size_t i = 0; i < series_max && k->series != NULL && restore_source_continue(k->source);
          i++) {
         const struct series *s = NULL;
@@ -313,6 +419,7 @@ static void copy_some(struct view_restore *k, const struct tsdb_view *v, const s
                                 series_set_total(k->map.fields.old->series));
     }
     bucket_writer_end(&k->writer);
+    end_defaults(k);
     bucket_walk_deinit(&k->live_buckets);
     k->item->restored_count +=
         k->writer.loaded_count > k->uncounted ? k->writer.loaded_count - k->uncounted : 0;

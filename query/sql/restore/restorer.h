@@ -84,6 +84,8 @@ struct restore_item {
     int64_t frozen;        /* its boundary while it takes buckets */
     bool has_overdue_rows; /* some have expired during the copy */
     uint64_t merge_mark;   /* for the live table (restore_doubts.c); 0: it needs none */
+    struct sql_list
+        defaulted; /* of a table: the columns of which a warning has named the default */
     const struct constraint *tried_key; /* in a trial: a key that the live table is to get */
 };
 

@@ -181,3 +181,66 @@ TEST(late_history, a_default_does_not_warn_before_cluster_version_6)
     EXPECT_RUN(c, SUM_OF_W, "NULL");
     session_fixture_close(&f);
 }
+
+#define RESTORE_R "RESTORE TABLE r FROM BACKUP '/b'"
+#define DELETE_B "DELETE FROM r WHERE k = 'b'"
+
+static void back_up(struct restore_fixture *f)
+{
+    f->backups.open = open_backup;
+    f->session.client.session->backend.backups = &f->backups;
+    restore_fixture_back_up(f);
+}
+
+TEST(late_history, restored_rows_leave_a_gap_where_frozen_buckets_lack_their_default)
+{
+    static const char *const losses[] = {DELETE_B, "DELETE FROM r WHERE ts < '2023-11-20Z'"};
+    for (size_t i = 0; i < 2 * SQL_COUNT(losses); i++) {
+        struct restore_fixture f;
+        struct session_client *c =
+            open_for_backfill(&f.session, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE);
+        PREPARE(c, LATE_ROW);
+        back_up(&f);
+        PREPARE(c, losses[i / 2]);
+        EXPECT_RUN(c, ADD_DEFAULT ", ADD x int", "ALTER TABLE");
+        EXPECT_CONTAINS(session_run(c, RESTORE_R " DRY RUN"), "WARNING 01000");
+        EXPECT_CONTAINS(c->message, "the history of \"r\" lacks the default of \"w\"");
+        EXPECT_CONTAINS(session_run(c, RESTORE_R), "WARNING 01000");
+        EXPECT_CONTAINS(c->message, "the history of \"r\" lacks the default of \"w\"");
+        EXPECT(strstr(session_run(c, RESTORE_R), "WARNING") == NULL);
+        for (int round = 0; round < 2; round++) {
+            EXPECT_CONTAINS(session_run(c, SUM_OF_W " AND k = 'b'"), "WARNING 01000");
+            EXPECT_CONTAINS(c->message, "the history of \"r\" lacks \"w\" from 2023-1");
+            EXPECT_RUN(c, "SELECT sum(w) FROM r WHERE ts >= '2023-12-11Z'", "588");
+            EXPECT_RUN(c, "SELECT count(x), max(v) FROM r WHERE ts > '-infinity'", "0|1");
+            expire_rows(&f.session);
+        }
+        session_fixture_close(&f.session);
+    }
+}
+
+TEST(late_history, restore_leaves_no_gap_where_history_has_the_default_or_no_row_returns)
+{
+    static const struct {
+        const char *row;
+        const char *before; /* the column is added */
+        const char *after;
+        const char *sum;
+    } cases[] = {
+        {"INSERT INTO r VALUES ('2023-12-10 23:00Z', 1, 'b')", DELETE_B, "SELECT 1", "231"},
+        {"INSERT INTO r VALUES ('2023-11-01 23:00Z', 1, 'a')", "SELECT 1", "SELECT 1", "231"},
+        {LATE_ROW, "SELECT 1", "DELETE FROM r WHERE ts < '2023-11-20Z'", "231"},
+        {LATE_ROW, DELETE_B, "ALTER TABLE r ALTER w DROP DEFAULT", "224"}};
+    for (size_t i = 0; i < SQL_COUNT(cases); i++) {
+        struct restore_fixture f;
+        struct session_client *c = open_for_backfill(&f.session, REPLACING_TABLE);
+        PREPARE(c, cases[i].row);
+        back_up(&f);
+        PREPARE(c, cases[i].before);
+        PREPARE(c, ADD_DEFAULT);
+        PREPARE(c, cases[i].after);
+        EXPECT(strstr(session_run(c, RESTORE_R), "WARNING") == NULL);
+        EXPECT_RUN(c, SUM_OF_W, cases[i].sum);
+        session_fixture_close(&f.session);
+    }
+}
