@@ -118,9 +118,9 @@ TEST(late_history, a_rewrite_makes_no_counted_row_late)
 TEST(late_history, a_default_leaves_a_gap_where_frozen_buckets_count_stored_rows)
 {
     static const char *const changes[] = {
-        PURGE,                                           /* leaves two rows of a frozen bucket */
-        LATE_ROW "; ALTER TABLE r ALTER v TYPE numeric", /* joins the row with its bucket */
-        "BEGIN; " LATE_ROW};
+        PURGE,                                             /* leaves two rows of a frozen bucket */
+        (LATE_ROW "; ALTER TABLE r ALTER v TYPE numeric"), /* joins the row with its bucket */
+        ("BEGIN; " LATE_ROW)};
     for (size_t i = 0; i < 2 * SQL_COUNT(changes); i++) {
         struct session_fixture f;
         struct session_client *c = open_for_backfill(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE);
