@@ -309,8 +309,8 @@ static bool find_slot(void *context, const struct wal_view *view)
     return true;
 }
 
-/* A bit of an entry in the log of a node that runs. */
-static void flip_entry(struct node *n, uint64_t index)
+/* Returns the offset of an entry's record in the segment 'path' of a node that runs. */
+static uint64_t find_entry(struct node *n, uint64_t index, char path[IO_PATH_MAX])
 {
     struct io *io = fake_disk_io(n->disk);
     struct record_place slot = {.wal = storage_wal(n->storage, STORAGE_RAFT), .index = index};
@@ -322,20 +322,27 @@ static void flip_entry(struct node *n, uint64_t index)
     REQUIRE_OK(wal_inspect(io, "/data/raft", &visitor, &report, &e));
     REQUIRE(slot.lsn != 0);
     REQUIRE_OK(io_list(io, "/data/raft", &names, &count, &e));
-    unsigned flipped = 0;
+    unsigned found = 0;
     for (size_t i = 0; i < count; i++) {
         uint32_t timeline = 0;
         uint64_t number = 0;
-        char path[IO_PATH_MAX];
         if (wal_segment_name_parse(WORLD_SEGMENT_SIZE, names[i].name, &timeline, &number) &&
             number == slot.lsn / WORLD_SEGMENT_SIZE) {
             REQUIRE_OK(io_join(path, "/data/raft", names[i].name, &e));
-            fake_disk_flip_bit(n->disk, path, slot.lsn % WORLD_SEGMENT_SIZE + 100, 2);
-            flipped++;
+            found++;
         }
     }
     mem_free(names);
-    EXPECT_UINT(flipped, 1);
+    REQUIRE(found == 1);
+    return slot.lsn % WORLD_SEGMENT_SIZE;
+}
+
+/* A bit of an entry in the log of a node that runs. */
+static void flip_entry(struct node *n, uint64_t index)
+{
+    char path[IO_PATH_MAX];
+    uint64_t offset = find_entry(n, index, path);
+    fake_disk_flip_bit(n->disk, path, offset + 100, 2);
 }
 
 /* Without the entries in memory they come from another node; the node takes part
@@ -386,6 +393,42 @@ TEST(part_damage, slots_are_filled_however_long_an_answer_takes)
     EXPECT_UINT(holes, 0);
     EXPECT_UINT(wal_stats(wal).holes_filled, 1);
     world_destroy(w);
+}
+
+/* The entry has lost its header and its identifier, so only the next header tells its term (rule
+ * A5). The checkpoint covers it, so the node starts without a repair. */
+TEST(part_damage, a_slot_of_which_only_the_term_is_known_is_filled)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        test_context("seed %" PRIu64, seed);
+        struct world *w = world_create(&(struct world_options){.seed = seed, .calm = true});
+        struct node *n = &w->nodes[seed % 3];
+        for (unsigned i = 0; i < LIMIT_S * 10 && n->checkpoint_index < 50; i++) {
+            world_run_for(w, 100 * WORLD_MS);
+        }
+        uint64_t index = n->checkpoint_index - 5;
+        char path[IO_PATH_MAX];
+        uint64_t offset = find_entry(n, index, path);
+        node_crash(n, false);
+        fake_disk_flip_bit(n->disk, path, offset + 8, 2);
+        fake_disk_zero(n->disk, path, WAL_SEGMENT_HEADER_SIZE,
+                       wal_segment_records_at(WORLD_SEGMENT_SIZE) - WAL_SEGMENT_HEADER_SIZE);
+        node_start(n);
+        const struct wal *wal = storage_wal(n->storage, STORAGE_RAFT);
+        const struct wal_hole *hole = wal_hole_at(wal, index);
+        REQUIRE(hole != NULL && !hole->unknown && hole->type == 0);
+        for (unsigned i = 0; i < LIMIT_S * 100 && wal_hole_at(wal, index) != NULL; i++) {
+            world_run_for(w, 10 * WORLD_MS);
+        }
+        EXPECT_UINT(wal_stats(wal).holes_filled, 1);
+        EXPECT_UINT(member_status(n->member).repaired.filled, 0);
+        node_crash(n, true);
+        node_start(n);
+        wal = storage_wal(n->storage, STORAGE_RAFT);
+        EXPECT(wal_index_first(wal) <= index);
+        EXPECT(wal_hole_at(wal, index) == NULL);
+        end_scene(w);
+    }
 }
 
 TEST(part_damage, parts_that_nobody_reads_are_refilled)

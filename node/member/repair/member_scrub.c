@@ -380,11 +380,13 @@ struct fill_job {
     size_t entry_count;
 };
 
+/* The index and the term identify an entry (rule C1). A hole has no type if only the next header has
+ * told its term (rule A5). */
 static bool is_for_hole(const struct wal *w, const struct entry *entry)
 {
     const struct wal_hole *hole = wal_hole_at(w, entry->index);
     return hole != NULL && !hole->unknown && hole->term == entry->term &&
-           hole->type == log_map_wal_type(entry->type);
+           (hole->type == 0 || hole->type == log_map_wal_type(entry->type));
 }
 
 /* Writes the entries into the log's holes. Entries that match no hole, are duplicated or are out of
