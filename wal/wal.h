@@ -127,10 +127,10 @@ struct wal_hole {
     uint64_t index;
     uint64_t term;      /* 0: not known */
     bool unknown;       /* the entry's term, type, size and checksum are lost too */
-    enum wal_type type; /* valid unless unknown */
+    enum wal_type type; /* 0: not known */
     uint64_t lsn;       /* position of the record; 0 if unknown */
-    uint32_t size;      /* payload size; valid unless 'unknown' */
-    uint32_t crc;       /* payload checksum; valid unless 'unknown' */
+    uint32_t size;      /* payload size; valid if 'type' is known */
+    uint32_t crc;       /* payload checksum; valid if 'type' is known */
 };
 
 /* What wal_open() found and did. Positions are LSNs; see wal_lsn_text(). */
