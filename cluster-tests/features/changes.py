@@ -223,6 +223,9 @@ def send_delete(run, name, via, where):
             ("start", where.start, 0), ("end", where.end, 0.001)] if time is not None}
         reply = run.client.prometheus("admin/tsdb/delete_series", **form)
         reply.warnings = [clients.NAMELESS + text for text in reply.warnings]
+        # The request warns only if it finds a series, and an empty one counts.
+        if not any(where.job in (None, job) for job in run.before.tables[name].jobs()):
+            run.observe(reply.warnings)
         return run.take(reply)
     return run.sql(f"DELETE FROM {name}{where.clause()}")
 
