@@ -352,3 +352,48 @@ TEST(sql_transfer_relations, only_a_new_database_gets_the_settings_and_tables_ke
     EXPECT_RUN(c, TWICE("e.r"), "INSERT 0 2");
     transfer_fixture_close(&f);
 }
+
+static struct session_client *open_with_local_hour(struct transfer_fixture *f)
+{
+    struct session_client *c = transfer_fixture_open(f, 4);
+    run_all(c, "DROP TABLE m; CREATE TABLE shifts (at timestamptz, k int,"
+               "  CHECK (extract(hour FROM at) = 9))");
+    return c;
+}
+
+TEST(sql_transfer_relations, a_check_may_pass_in_the_zone_of_the_exported_database)
+{
+    struct transfer_fixture f;
+    struct session_client *c = open_with_local_hour(&f);
+    run_all(c, "ALTER DATABASE d SET TIME ZONE 'Asia/Kolkata'; SET TIME ZONE 'Asia/Kolkata';"
+               "INSERT INTO shifts VALUES ('2026-01-05 09:00', 1); SET TIME ZONE 'UTC'");
+    run_all(c, EXPORT("x", "DATABASE d; ") EXPORT("t", "TABLE shifts"));
+    EXPECT_RUN(c, IMPORT("x", "into_db = 'e'"), IMPORTED(1));
+    EXPECT_RUN(c, "SELECT * FROM e.shifts", "2026-01-05 03:30:00+00|1");
+
+    /* The export of a table has no zone, so its new database must have it. */
+    run_all(c, "DROP TABLE shifts");
+    EXPECT_RUN(c, "IMPORT TABLE CREATE USING " URL("t/meta.sql") " CSV DATA (" URL("t") ")",
+               IMPORTED(1));
+    run_all(c, "DROP TABLE shifts; ALTER DATABASE d RESET TIME ZONE");
+    EXPECT_RUN(c, "IMPORT TABLE CREATE USING " URL("t/meta.sql") " CSV DATA (" URL("t") ")",
+               "ERROR 23514");
+    EXPECT_RUN(c, "SELECT count(*) FROM shifts", "0");
+    transfer_fixture_close(&f);
+}
+
+TEST(sql_transfer_relations, a_check_may_pass_in_the_zone_of_the_importing_session)
+{
+    struct transfer_fixture f;
+    struct session_client *c = open_with_local_hour(&f);
+    run_all(c, "ALTER DATABASE d SET TIME ZONE 'Asia/Kolkata';"
+               "INSERT INTO shifts VALUES ('2026-01-05 09:00+00', 1)");
+    EXPECT_RUN(c, EXPORT("x", "DATABASE d"), "succeed");
+    EXPECT_RUN(c, IMPORT("x", "into_db = 'e'"), IMPORTED(1));
+
+    run_all(c, "ALTER DATABASE d RESET TIME ZONE; SET TIME ZONE 'Asia/Tokyo'");
+    EXPECT_RUN(c, EXPORT("utc", "DATABASE d"), "succeed");
+    EXPECT_RUN(c, IMPORT("utc", "into_db = 'g'"), IMPORTED(1));
+    EXPECT_RUN(c, IMPORT("x", "into_db = 'h'"), "WARNING 01000\nERROR 23514");
+    transfer_fixture_close(&f);
+}

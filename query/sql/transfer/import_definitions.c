@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads meta.sql, and has its statements run before and after the rows. */
+#include "base/text/ascii.h"
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
 #include "sql/access/sql_rights.h"
@@ -285,6 +286,24 @@ static void run_before_rows(struct importer *im)
     }
 }
 
+/* The export of a table has no settings, so the database that receives it gives the zone. */
+static const char *find_database_zone(const struct meta *m)
+{
+    const struct importer *im = m->importer;
+    const struct database *d =
+        catalog_find_database(m->arena->context->catalog, bytes_str(im->database));
+    const char *zone =
+        d != NULL && m->create_database == NULL ? database_setting(d, "timezone") : NULL;
+    for (uint32_t i = 0; i < im->statements.count; i++) {
+        const struct import_statement *s = im->statements.items[i];
+        if (s->role == IMPORT_SETS_DATABASE &&
+            ascii_is_word(bytes_str(s->setting.name), "timezone")) {
+            zone = s->setting.value;
+        }
+    }
+    return zone != NULL ? sql_string(m->arena, bytes_str(zone)) : "UTC";
+}
+
 static void define_tables(struct meta *m)
 {
     struct importer *im = m->importer;
@@ -314,6 +333,7 @@ static void define_tables(struct meta *m)
     }
     list_tables(m, database, creates);
     im->creates_database = is_missing;
+    im->database_zone = im->is_own_export ? find_database_zone(m) : NULL;
     if (is_missing && !sql_failed(c)) {
         static const struct import_statement plain = {.role = IMPORT_CREATES_DATABASE};
         import_run_statement(im, m->create_database != NULL ? m->create_database : &plain);

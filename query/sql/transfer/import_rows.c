@@ -23,6 +23,7 @@
 #include "sql/transfer/exact_text.h"
 #include "sql/transfer/import_state.h"
 #include "sql/types/sql_skipped_times.h"
+#include "sql/types/sql_zone.h"
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/temporary_catalog.h"
 
@@ -94,6 +95,36 @@ static bool commit_rows(struct sql_execution *x, const struct table *table, stru
     }
 }
 
+/* The result of a CHECK can depend on the time zone. The rows of an export were normally written in
+ * the zone of their database, so a request that has failed a check in the session's zone gets an
+ * attempt in that one. The error stays if there is no such other zone. */
+static bool commit_in_database_zone(struct import_file *f, struct bytes request)
+{
+    struct sql_execution *x = f->importer->x;
+    struct sql_context *c = x->context;
+    const struct sql_settings *of_session = c->settings;
+    const char *name = f->importer->database_zone;
+    if (!sqlstate_is(c->error.state, SQLSTATE_CHECK_VIOLATION) || name == NULL ||
+        strcmp(name, of_session->zone != NULL ? time_zone_name(of_session->zone) : "UTC") == 0) {
+        return false;
+    }
+    const struct sql_error violation = c->error;
+    struct time_zone *zone = sql_zone_open_for_session(c, name, NULL);
+    if (zone == NULL) {
+        c->error = violation;
+        return false;
+    }
+    sql_transaction_fail(x->transaction);
+    c->error = (struct sql_error){0};
+    struct sql_settings settings = *of_session;
+    settings.zone = zone;
+    c->settings = &settings;
+    bool committed = commit_rows(x, f->targets.table, request);
+    c->settings = of_session;
+    time_zone_close(zone);
+    return committed;
+}
+
 static bool commit_request(void *self, struct bytes request)
 {
     struct import_file *f = self;
@@ -106,7 +137,7 @@ static bool commit_request(void *self, struct bytes request)
         n->has_value = false;
     }
     if ((f->guard.x != NULL && !key_guard_check(&f->guard, request)) ||
-        !commit_rows(x, f->targets.table, request)) {
+        !(commit_rows(x, f->targets.table, request) || commit_in_database_zone(f, request))) {
         f->request_has_failed = true;
         return false;
     }
