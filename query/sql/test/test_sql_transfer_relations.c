@@ -382,6 +382,20 @@ TEST(sql_transfer_relations, a_check_may_pass_in_the_zone_of_the_exported_databa
     transfer_fixture_close(&f);
 }
 
+TEST(sql_transfer_relations, a_number_as_the_zone_of_a_database_counts_hours_east)
+{
+    struct transfer_fixture f;
+    struct session_client *c = open_with_local_hour(&f);
+    run_all(c, "ALTER DATABASE d SET TIME ZONE -7; SET TIME ZONE -7;"
+               "INSERT INTO shifts VALUES ('2026-01-05 09:00', 1); SET TIME ZONE 'UTC'");
+    run_all(c, EXPORT("x", "DATABASE d; ") EXPORT("rows", "DATABASE d WITH data_only"));
+    EXPECT_RUN(c, IMPORT("x", "into_db = 'e'"), IMPORTED(1));
+    run_all(c, "TRUNCATE e.shifts");
+    EXPECT_RUN(c, IMPORT("rows", "into_db = 'e', data_only"), IMPORTED(1));
+    EXPECT_RUN(c, "SELECT * FROM e.shifts", "2026-01-05 16:00:00+00|1");
+    transfer_fixture_close(&f);
+}
+
 TEST(sql_transfer_relations, a_check_may_pass_in_the_zone_of_the_importing_session)
 {
     struct transfer_fixture f;

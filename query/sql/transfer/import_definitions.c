@@ -286,7 +286,7 @@ static void run_before_rows(struct importer *im)
     }
 }
 
-/* The export of a table has no settings, so the database that receives it gives the zone. */
+/* An export without CREATE DATABASE has no settings, so the receiving database gives the zone. */
 static const char *find_database_zone(const struct meta *m)
 {
     const struct importer *im = m->importer;
@@ -333,7 +333,7 @@ static void define_tables(struct meta *m)
     }
     list_tables(m, database, creates);
     im->creates_database = is_missing;
-    im->database_zone = im->is_own_export ? find_database_zone(m) : NULL;
+    im->database_zone = find_database_zone(m);
     if (is_missing && !sql_failed(c)) {
         static const struct import_statement plain = {.role = IMPORT_CREATES_DATABASE};
         import_run_statement(im, m->create_database != NULL ? m->create_database : &plain);

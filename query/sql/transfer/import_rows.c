@@ -18,6 +18,7 @@
 #include "proto/table_steps.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/sql_row_writer.h"
+#include "sql/session/time_settings.h"
 #include "sql/statements/key_guard.h"
 #include "sql/transaction/transaction_state.h"
 #include "sql/transfer/exact_text.h"
@@ -95,6 +96,22 @@ static bool commit_rows(struct sql_execution *x, const struct table *table, stru
     }
 }
 
+/* Reads the value as SET does. Returns NULL if this node lacks the zone. The caller owns it. */
+static struct time_zone *open_zone(const struct sql_settings *settings, const char *value)
+{
+    struct sql_context c;
+    struct buf name = {0};
+    struct time_zone *zone = NULL;
+    sql_context_init(&c, settings, NULL);
+    if (sql_variable_read_zone(&c, NULL, value, &name)) {
+        buf_put_u8(&name, 0);
+        zone = sql_zone_open_for_session(&c, (const char *)name.data, NULL);
+    }
+    buf_deinit(&name);
+    sql_context_deinit(&c);
+    return zone;
+}
+
 /* The result of a CHECK can depend on the time zone. The rows of an export were normally written in
  * the zone of their database, so a request that has failed a check in the session's zone gets an
  * attempt in that one. The error stays if there is no such other zone. */
@@ -108,10 +125,8 @@ static bool commit_in_database_zone(struct import_file *f, struct bytes request)
         strcmp(name, of_session->zone != NULL ? time_zone_name(of_session->zone) : "UTC") == 0) {
         return false;
     }
-    const struct sql_error violation = c->error;
-    struct time_zone *zone = sql_zone_open_for_session(c, name, NULL);
+    struct time_zone *zone = open_zone(of_session, name);
     if (zone == NULL) {
-        c->error = violation;
         return false;
     }
     sql_transaction_fail(x->transaction);

@@ -73,7 +73,7 @@ struct importer {
     const char *database;            /* the database in which the statements of meta.sql run */
     struct bytes definitions;        /* the text of meta.sql, from which 'statements' were parsed */
     struct sql_list statements;      /* struct import_statement */
-    /* The TimeZone of the database that the rows of an export belong to; NULL for other rows. */
+    /* The setting TimeZone of the database that the rows belong to; NULL in IMPORT INTO. */
     const char *database_zone;
 
     bool in_meta; /* incoming data belongs to meta.sql */
