@@ -24,6 +24,7 @@ DOWN_SECONDS = 3
 START_SECONDS = 300
 POLL_SECONDS = 0.5
 LEADS = 'tidemark_role{role="leader"}'
+APPLIED = "tidemark_applied_index"
 # Kept checkpoints hold several hundred young files, whose number swings by more than a leak adds.
 COUNTED_AGE_SECONDS = 180
 
@@ -154,7 +155,17 @@ class Servers(SickCluster, ClockCluster):
         clock.stopped.wait(DOWN_SECONDS)
         self.start(node)
         self.await_health()
+        self.await_backlog(node)
         self.serving = self.serving | {node}
+
+    def await_backlog(self, node):
+        """A node can count as healthy while it applies the entries that it has missed. As a leader
+        it would then lag, and hand over before it gets its fault."""
+        def has_applied_all():
+            applied = min(self.metrics(i)[APPLIED] for i in self.site if i != node)
+            return self.metrics(node)[APPLIED] >= applied
+
+        self.poll(f"n{node + 1} to apply its backlog", has_applied_all)
 
 
 def measure_folders(*folders, age_seconds=0):
