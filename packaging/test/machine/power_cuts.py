@@ -14,6 +14,11 @@ from ledger import Ledger, Outcome
 LOAD_SECONDS = 10
 # wal_writer_delay is 0.2 s. The rest is for the sync itself, on an emulated and shared processor.
 FLUSH_SECONDS = 2
+# A node syncs its log after 50 ms without a write, which would hide a missing sync. One insert
+# takes longer on the emulated processor, so the nodes that sync each commit get a slow clock.
+SLOW_CLOCK_LEVELS = ("sync", "byrl")
+SLOW_CLOCK = ("Environment=LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1 "
+              '"FAKETIME=+0 x0.02" FAKETIME_FORCE_MONOTONIC_FIX=0')
 
 
 class Node(NamedTuple):
@@ -60,9 +65,11 @@ class PowerCuts(GuestTest):
                  f"--wal-segment-size=4MiB --listen-sql=0.0.0.0:{node.port} --listen-http=off "
                  f"--listen-client=127.0.0.1:{node.port + 1} "
                  f"--listen-peer=127.0.0.1:{node.port + 2}")
+        clock = SLOW_CLOCK if node.level in SLOW_CLOCK_LEVELS else ""
         cls.guest.run(f"""
             mkfs.ext4 -q /dev/disk/by-id/virtio-{node.name}
-            sed 's|^ExecStart=.*|& {flags}|; /^Restart=/d' /lib/systemd/system/tidemark.service \
+            sed 's|^ExecStart=.*|& {flags}|; s|^Restart=.*|{clock}|' \
+                /lib/systemd/system/tidemark.service \
                 >/etc/systemd/system/tidemark-{node.name}.service""")
 
     @classmethod
@@ -130,6 +137,5 @@ class PowerCuts(GuestTest):
     def test_a_node_without_fsync_loses_rows_but_is_not_corrupt(self) -> None:
         for cut in self.cuts:
             self.assertTrue(is_allowed(cut[UNSYNCED], "off"), cut[UNSYNCED])
-        # A node syncs an idle log even without fsync, and on a slow host the log is often idle.
         self.assertTrue(any(cut[UNSYNCED].lost for cut in self.cuts),
                         "it lost no row, so this run cannot detect a missing sync")
