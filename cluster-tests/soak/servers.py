@@ -155,17 +155,18 @@ class Servers(SickCluster, ClockCluster):
         clock.stopped.wait(DOWN_SECONDS)
         self.start(node)
         self.await_health()
-        self.await_backlog(node)
         self.serving = self.serving | {node}
+        self.await_backlog(node)
 
     def await_backlog(self, node):
         """A node can count as healthy while it applies the entries that it has missed. As a leader
-        it would then lag, and hand over before it gets its fault."""
+        it would then lag, and hand over before it gets its fault. The node must already serve the
+        lanes: they then wait for it, which lets it catch up on a machine without spare time."""
         def has_applied_all():
             applied = min(self.metrics(i)[APPLIED] for i in self.site if i != node)
             return self.metrics(node)[APPLIED] >= applied
 
-        self.poll(f"n{node + 1} to apply its backlog", has_applied_all)
+        self.poll(f"n{node + 1} to apply its backlog", has_applied_all, START_SECONDS)
 
 
 def measure_folders(*folders, age_seconds=0):
