@@ -396,6 +396,26 @@ TEST(sql_transfer_relations, a_number_as_the_zone_of_a_database_counts_hours_eas
     transfer_fixture_close(&f);
 }
 
+TEST(sql_transfer_relations, a_check_may_raise_an_error_in_the_zone_of_the_importing_session)
+{
+    struct transfer_fixture f;
+    struct session_client *c = transfer_fixture_open(&f, 4);
+    run_all(c, "DROP TABLE m; CREATE TABLE rates (at timestamptz, n int,"
+               "  CHECK (n / extract(hour FROM at) < 100))");
+    run_all(c, "ALTER DATABASE d SET TIME ZONE 'Asia/Kolkata'; SET TIME ZONE 'Asia/Kolkata';"
+               "INSERT INTO rates VALUES ('2026-01-05 06:00', 5); SET TIME ZONE 'UTC'");
+    EXPECT_RUN(c, EXPORT("x", "DATABASE d"), "succeed");
+    EXPECT_RUN(c, IMPORT("x", "into_db = 'e'"), IMPORTED(1));
+    EXPECT_RUN(c, "SELECT * FROM e.rates", "2026-01-05 00:30:00+00|5");
+
+    /* The hour is 0 in Reykjavik too. */
+    run_all(c, "ALTER DATABASE d SET TIME ZONE 'Atlantic/Reykjavik'");
+    EXPECT_RUN(c, EXPORT("y", "DATABASE d"), "succeed");
+    EXPECT_RUN(c, IMPORT("y", "into_db = 'g'"), "WARNING 01000\nERROR 22012");
+    EXPECT_RUN(c, "SELECT count(*) FROM g.rates", "0");
+    transfer_fixture_close(&f);
+}
+
 TEST(sql_transfer_relations, a_check_may_pass_in_the_zone_of_the_importing_session)
 {
     struct transfer_fixture f;

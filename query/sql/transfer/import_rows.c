@@ -112,6 +112,13 @@ static struct time_zone *open_zone(const struct sql_settings *settings, const ch
     return zone;
 }
 
+/* A check can also raise an error, such as a division by zero. Neither failure stores a row. */
+static bool may_come_from_check(const struct sql_error *error)
+{
+    return sqlstate_is(error->state, SQLSTATE_CHECK_VIOLATION) ||
+           sqlstate_is(error->state, SQLSTATE_CLASS_DATA_EXCEPTION);
+}
+
 /* The result of a CHECK can depend on the time zone. The rows of an export were normally written in
  * the zone of their database, so a request that has failed a check in the session's zone gets an
  * attempt in that one. The error stays if there is no such other zone. */
@@ -121,7 +128,7 @@ static bool commit_in_database_zone(struct import_file *f, struct bytes request)
     struct sql_context *c = x->context;
     const struct sql_settings *of_session = c->settings;
     const char *name = f->importer->database_zone;
-    if (!sqlstate_is(c->error.state, SQLSTATE_CHECK_VIOLATION) || name == NULL ||
+    if (!may_come_from_check(&c->error) || name == NULL ||
         strcmp(name, of_session->zone != NULL ? time_zone_name(of_session->zone) : "UTC") == 0) {
         return false;
     }
