@@ -10,6 +10,8 @@ import signal
 import subprocess
 import unittest
 
+import psycopg
+
 from harness import SqlCluster, ended_series
 from harness.upgrade_cluster import UpgradeCluster, released
 from restore_statement import FLAGS, HYPERTABLE, PROGRAMS, PURGE, Case
@@ -297,6 +299,35 @@ class Rows(RuleCase):
             self.mistake("ALTER TABLE t ALTER w TYPE int USING w * 2")
             self.restore("TABLE t AS copy")
             self.assertEqual(self.contents("copy"), before)
+
+    def test_a_repeated_truncation_does_not_hide_the_first(self):
+        for definition in ([METERS], [METERS, KEEP], [METERS, VIEW], [KEYLESS],
+                           [KEYLESS, "SELECT create_hypertable('t', 'ts', 'k', 1)"]):
+            self.sql(*definition, fill("a"))
+            self.mistake("TRUNCATE t")
+            self.sql("TRUNCATE t", "TRUNCATE t")
+            self.assertEqual(self.restore()["t"], (False, 72, 0), definition)
+            self.assertEqual(self.warnings, [], definition)
+            self.assertEqual(self.restore(f"DATABASE {self.database}")["t"], (False, 0, 72))
+            self.mistake("DROP TABLE t CASCADE")
+
+    def test_a_truncation_after_the_rate_limit_is_not_taken_for_empty(self):
+        self.sql(METERS, fill("a"))
+        self.mistake("TRUNCATE t")
+        self.sql(*["TRUNCATE t"] * 12, fill("b"), "TRUNCATE t")
+        try:
+            self.restore()
+        except psycopg.errors.ObjectNotInPrerequisiteState:
+            self.assertEqual(self.counts(), {})
+        else:  # the limit has just allowed another checkpoint
+            self.assertEqual(self.counts(), {"b": 72})
+
+    def test_a_truncation_of_history_alone_is_a_loss(self):
+        self.sql(METERS, KEEP, fill("a"))
+        self.mistake(PURGE.format(3))
+        self.mistake("TRUNCATE t")
+        self.assertEqual(self.restore()["t"], (False, 0, 0))
+        self.assertEqual(self.counts(), {"a": 72})
 
     def test_renames_contradict_the_names_of_another_site(self):
         other = "CREATE TABLE u (LIKE t INCLUDING ALL)"

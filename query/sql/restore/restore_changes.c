@@ -34,6 +34,13 @@ bool restore_was_empty(const struct kept_cause *cause)
     return cause->row_count == 0 && (of_all_rows & 1U << cause->kind) != 0;
 }
 
+bool restore_is_skipped(const struct restorer *r, const struct kept_checkpoint *k,
+                        const struct kept_cause *cause)
+{
+    return r->empty_index != 0 && k->index >= r->empty_index && restore_names_object(r, cause) &&
+           (cause->kind == KEPT_TRUNCATE || cause->kind == KEPT_DELETE);
+}
+
 /* 'checkpoint' is 0 for an uncovered change. */
 static const char *user_of(const struct account *a, const struct kept_cause *c, uint64_t checkpoint)
 {
@@ -250,7 +257,8 @@ static void warn_of_later_checkpoints(const struct account *a)
             const struct kept_cause *c = &k->causes.items[i];
             /* The rows of an expiry are read from the later checkpoints anyway. */
             bool is_read = c->kind == KEPT_EXPIRY && restore_precedes_shortening(a->r);
-            if (is_worth_warning(a, c) && !restore_was_empty(c) && !is_read && count++ < TOLD_MAX) {
+            bool has_lost = !restore_was_empty(c) && !restore_is_skipped(a->r, k, c);
+            if (is_worth_warning(a, c) && has_lost && !is_read && count++ < TOLD_MAX) {
                 RESTORE_WARN(a->r, "a later change needs FROM CHECKPOINT %" PRIu64 ": %s", k->index,
                              change_text(a, c, k->index));
             }

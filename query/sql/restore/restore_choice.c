@@ -4,6 +4,7 @@
 
 #include "sql/restore/restore_changes.h"
 #include "sql/types/sql_text.h"
+#include "tsdb/catalog/catalog_lists.h"
 
 enum { OLDER_LISTED_MAX = 10 };
 #define ALL_KINDS UINT32_MAX
@@ -21,7 +22,8 @@ static uint32_t kinds_of(const struct restorer *r, const struct kept_checkpoint 
 {
     uint32_t kinds = 0;
     for (size_t i = 0; i < k->causes.count; i++) {
-        kinds |= restore_names_object(r, &k->causes.items[i]) ? 1U << k->causes.items[i].kind : 0;
+        const struct kept_cause *c = &k->causes.items[i];
+        kinds |= restore_names_object(r, c) && !restore_is_skipped(r, k, c) ? 1U << c->kind : 0;
     }
     return kinds;
 }
@@ -41,7 +43,8 @@ static bool has_lost_nothing(const struct restorer *r, const struct kept_checkpo
 {
     for (size_t i = 0; i < k->causes.count; i++) {
         const struct kept_cause *c = &k->causes.items[i];
-        if (restore_names_object(r, c) && c->kind != KEPT_IMPORT && !restore_was_empty(c)) {
+        if (restore_names_object(r, c) && c->kind != KEPT_IMPORT && !restore_was_empty(c) &&
+            !restore_is_skipped(r, k, c)) {
             return false;
         }
     }
@@ -131,21 +134,73 @@ static uint64_t prefer_import(struct restorer *r, uint64_t index)
     return k->index;
 }
 
-uint64_t restore_choose_checkpoint(struct restorer *r)
+static uint64_t choose_in_all(const struct restorer *r)
 {
-    if (r->tree->checkpoint != 0) {
-        return r->tree->checkpoint;
-    }
     uint64_t index = 0;
     for (uint32_t i = 0; i < r->lists.count; i++) {
         uint64_t other = choose_in(r, r->lists.items[i]);
         index = other > index && (index == 0 || kept_list_find(&r->kept, other) == NULL) ? other
                                                                                          : index;
     }
+    return index;
+}
+
+uint64_t restore_choose_checkpoint(struct restorer *r)
+{
+    if (r->tree->checkpoint != 0) {
+        return r->tree->checkpoint;
+    }
+    uint64_t index = choose_in_all(r);
     if (index == 0) {
         fail_without_checkpoint(r);
     }
     return prefer_import(r, index);
+}
+
+/* The buckets of its history and of its materialized views count too. */
+static bool source_has_data(const struct restorer *r, const struct table *t)
+{
+    const struct restore_source *s = &r->source;
+    bool has = restore_has_rows(r, s->view, t, INT64_MAX);
+    for (size_t i = 0; !has && i < catalog_list_count(s->catalog, CATALOG_ROLLUPS); i++) {
+        const struct table *view = catalog_list_at(s->catalog, CATALOG_ROLLUPS, i);
+        has = view->declared.rollup.source_id == t->id &&
+              restore_has_rows(r, s->view, view, INT64_MAX);
+    }
+    return has;
+}
+
+/* A truncation reads no rows, so only its checkpoint can show that it has removed none. */
+static bool has_met_empty_table(const struct restorer *r, const struct kept_cause *c)
+{
+    if ((c->kind != KEPT_TRUNCATE && c->kind != KEPT_DELETE) || c->has_gap) {
+        return false;
+    }
+    const struct table *t = catalog_relation(r->source.catalog, c->relation_id);
+    bool is_loaded = restore_is_of_database(r) || t == restore_find_named(r, r->source.catalog);
+    return t != NULL && is_loaded && !table_is_view(t) && !source_has_data(r, t);
+}
+
+bool restore_skip_empty_source(struct restorer *r)
+{
+    const struct kept_checkpoint *k = kept_list_find(&r->kept, r->source.index);
+    if (k == NULL || r->tree->checkpoint != 0) {
+        return false;
+    }
+    struct restorer without = *r;
+    without.empty_index = k->index;
+    uint64_t earlier = choose_in_all(&without);
+    if (earlier == 0 || earlier >= k->index) {
+        return false;
+    }
+    for (size_t i = 0; i < k->causes.count; i++) {
+        const struct kept_cause *c = &k->causes.items[i];
+        if (restore_names_object(r, c) && !has_met_empty_table(r, c)) {
+            return false;
+        }
+    }
+    r->empty_index = k->index;
+    return !sql_failed(r->x->context);
 }
 
 void restore_name_other_node(struct restorer *r, uint64_t index)

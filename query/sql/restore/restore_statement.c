@@ -154,8 +154,14 @@ static bool prepare(struct restorer *r)
     if (!resolve_names(r) || !restore_read_lists(r)) {
         return false;
     }
-    uint64_t index = r->tree->backup == NULL ? restore_choose_checkpoint(r) : 0;
-    return !sql_failed(x->context) && restore_source_open(r, index, &r->source);
+    do {
+        restore_source_close(&r->source);
+        uint64_t index = r->tree->backup == NULL ? restore_choose_checkpoint(r) : 0;
+        if (sql_failed(x->context) || !restore_source_open(r, index, &r->source)) {
+            return false;
+        }
+    } while (restore_skip_empty_source(r));
+    return !sql_failed(x->context);
 }
 
 /* Two restores would both add the missing rows of a table without a key. The lock's lease also

@@ -112,6 +112,9 @@ struct restorer {
     bool has_told_of_default; /* of the shorter retention that later tables get */
     struct kept_list kept;
     struct sql_list lists; /* struct kept_list: that one, and those of the other members */
+    /* The truncations and deletes of the object since this checkpoint have removed nothing; 0: none
+     * is known. */
+    uint64_t empty_index;
     struct restore_source source;
     const struct table *named;   /* the old relation that the statement means; NULL: a database */
     struct sql_arena *old_arena; /* its context has the catalog of the source */
@@ -176,6 +179,9 @@ bool restore_read_lists(struct restorer *r);
 /* Returns the checkpoint that the statement names, or else the newest from before a change of its
  * object. It may fail the statement. */
 uint64_t restore_choose_checkpoint(struct restorer *r);
+/* Whether the open source was kept only for changes of empty tables, and hides an earlier change.
+ * The next choice then leaves it out. */
+bool restore_skip_empty_source(struct restorer *r);
 /* Warns of the writes that the source lacks, and names the older checkpoints. */
 void restore_describe_choice(struct restorer *r);
 /* Whether the source was kept for the relation. */
