@@ -428,7 +428,14 @@ class Judge:
                                         for entry, before, _ in later)]
         if later and not self.run.told(names, "later"):
             self.run.report("a later loss is not reported", f"{later[-1][0].step}", *facts)
-        earlier = list(changes_of(self.run.journal[:self.position], name, []))
+        earlier = [(entry, before, after) for entry, before, after
+                   in changes_of(self.run.journal[:self.position], name, [source.lineage])
+                   if entry.before.tables.get(name) is before or is_lasting(entry, before, after)]
+        # A view or a level may still store outdated buckets, which Tidemark counts as data.
+        if self.statement.table and not contents(source) and not source.summaries() and (
+                isinstance(self.run.journal[self.position].step, Truncate)) and any(
+                is_lasting(*change) and self.offers_checkpoint_of(change[0]) for change in earlier):
+            self.run.report("the truncation of an empty table hides a loss", name, *facts)
         if self.statement.table and not contents(source) and any(
                 after is None and is_lasting(entry, before, after)
                 and not (self.undoes_loss_of_database() and self.offers_checkpoint_of(entry))
