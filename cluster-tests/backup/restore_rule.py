@@ -301,11 +301,14 @@ class Rows(RuleCase):
             self.assertEqual(self.contents("copy"), before)
 
     def test_a_repeated_truncation_does_not_hide_the_first(self):
-        for definition in ([METERS], [METERS, KEEP], [METERS, VIEW], [KEYLESS],
-                           [KEYLESS, "SELECT create_hypertable('t', 'ts', 'k', 1)"]):
-            self.sql(*definition, fill("a"))
+        for definition in ([METERS, fill("a")], [KEYLESS, fill("a")],
+                           [KEYLESS, "SELECT create_hypertable('t', 'ts', 'k', 1)", fill("a")],
+                           [METERS, KEEP, fill("a"), 'REFRESH MATERIALIZED VIEW "t@1h"'],
+                           [METERS, VIEW, fill("a"), "REFRESH MATERIALIZED VIEW hours"]):
+            self.sql(*definition)
             self.mistake("TRUNCATE t")
-            self.sql("TRUNCATE t", "TRUNCATE t")
+            self.mistake("TRUNCATE t")
+            self.mistake("TRUNCATE t")
             self.assertEqual(self.restore()["t"], (False, 72, 0), definition)
             self.assertEqual(self.warnings, [], definition)
             self.assertEqual(self.restore(f"DATABASE {self.database}")["t"], (False, 0, 72))
@@ -325,6 +328,7 @@ class Rows(RuleCase):
     def test_a_truncation_of_history_alone_is_a_loss(self):
         self.sql(METERS, KEEP, fill("a"))
         self.mistake(PURGE.format(3))
+        self.mistake("TRUNCATE t")
         self.mistake("TRUNCATE t")
         self.assertEqual(self.restore()["t"], (False, 0, 0))
         self.assertEqual(self.counts(), {"a": 72})

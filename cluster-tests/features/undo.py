@@ -431,7 +431,7 @@ class Judge:
         earlier = [(entry, before, after) for entry, before, after
                    in changes_of(self.run.journal[:self.position], name, [source.lineage])
                    if entry.before.tables.get(name) is before or is_lasting(entry, before, after)]
-        # A view or a level may still store outdated buckets, which Tidemark counts as data.
+        # Frozen buckets outlast their rows, and prevent the choice of an earlier change.
         if self.statement.table and not contents(source) and not source.summaries() and (
                 isinstance(self.run.journal[self.position].step, Truncate)) and any(
                 is_lasting(*change) and self.offers_checkpoint_of(change[0]) for change in earlier):

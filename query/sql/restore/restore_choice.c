@@ -4,7 +4,7 @@
 
 #include "sql/restore/restore_changes.h"
 #include "sql/types/sql_text.h"
-#include "tsdb/catalog/catalog_lists.h"
+#include "tsdb/rollup/rollup_state.h"
 
 enum { OLDER_LISTED_MAX = 10 };
 #define ALL_KINDS UINT32_MAX
@@ -157,15 +157,16 @@ uint64_t restore_choose_checkpoint(struct restorer *r)
     return prefer_import(r, index);
 }
 
-/* The buckets of its history and of its materialized views count too. */
+/* The frozen buckets of its history and of its materialized views count too. The other stored
+ * buckets follow from the rows, and may be outdated. */
 static bool source_has_data(const struct restorer *r, const struct table *t)
 {
     const struct restore_source *s = &r->source;
     bool has = restore_has_rows(r, s->view, t, INT64_MAX);
-    for (size_t i = 0; !has && i < catalog_list_count(s->catalog, CATALOG_ROLLUPS); i++) {
-        const struct table *view = catalog_list_at(s->catalog, CATALOG_ROLLUPS, i);
-        has = view->declared.rollup.source_id == t->id &&
-              restore_has_rows(r, s->view, view, INT64_MAX);
+    const struct rollups *all = s->view->version->rollups;
+    const struct rollup_state *view = NULL;
+    for (size_t at = 0; !has && (view = rollups_next_of(all, t->id, &at)) != NULL;) {
+        has = restore_has_rows(r, s->view, catalog_table_of_id(s->catalog, view->id), view->frozen);
     }
     return has;
 }
