@@ -7,6 +7,8 @@ n1 to n3 are the voters. n4 is a read replica from the start, and n5 and n6 join
 import contextlib
 import itertools
 import os
+import pathlib
+import re
 import shutil
 import signal
 import threading
@@ -27,6 +29,7 @@ LEADS = 'tidemark_role{role="leader"}'
 APPLIED = "tidemark_applied_index"
 # Kept checkpoints hold several hundred young files, whose number swings by more than a leak adds.
 COUNTED_AGE_SECONDS = 180
+LOG_TAIL_SIZE = 256 * 1024
 
 
 class Servers(SickCluster, ClockCluster):
@@ -125,6 +128,24 @@ class Servers(SickCluster, ClockCluster):
                 "cold MiB": metrics["tidemark_tier_cold_bytes"],
                 "leads": metrics[LEADS]}
 
+    def measure_copies(self):
+        """The files leave out the parts that the backup lists. Their number is that of one
+        checkpoint, and count_parts() gives far more samples of it."""
+        try:
+            description = pathlib.Path(self.backup, "description").read_bytes()
+        except FileNotFoundError:  # before the first backup
+            description = b""
+        listed = {name.decode() for name in re.findall(rb"part-[0-9a-f]{32}", description)}
+        return measure_folders(self.backup, self.archive, age_seconds=COUNTED_AGE_SECONDS,
+                               uncounted=listed)
+
+    def count_parts(self, node):
+        """Those of the last checkpoint, also the cold ones. None if the end of the log has none."""
+        with open(self.log(node), "rb") as log:
+            log.seek(max(0, os.fstat(log.fileno()).st_size - LOG_TAIL_SIZE))
+            found = re.findall(rb"parts-written=(\d+) parts-kept=(\d+) ", log.read())
+        return sum(map(int, found[-1])) if found else None
+
     def ended(self):
         """The nodes that have ended by themselves."""
         processes = list(self.processes)
@@ -169,12 +190,13 @@ class Servers(SickCluster, ClockCluster):
         self.poll(f"n{node + 1} to apply its backlog", has_applied_all, START_SECONDS)
 
 
-def measure_folders(*folders, age_seconds=0):
+def measure_folders(*folders, age_seconds, uncounted=()):
     """Counts the files of at least this age, and the disk space of all."""
     files = []
     for parent, _, names in itertools.chain(*map(os.walk, folders)):
         for name in names:
             with contextlib.suppress(FileNotFoundError):
-                files.append(os.stat(os.path.join(parent, name)))
-    return {"files": sum(file.st_mtime <= time.time() - age_seconds for file in files),
-            "disk MiB": sum(file.st_blocks * 512 for file in files)}
+                files.append((name, os.stat(os.path.join(parent, name))))
+    return {"files": sum(file.st_mtime <= time.time() - age_seconds and name not in uncounted
+                         for name, file in files),
+            "disk MiB": sum(file.st_blocks * 512 for _, file in files)}

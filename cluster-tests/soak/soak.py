@@ -31,7 +31,7 @@ import series_load
 import sql_load
 from growth import LIMITS, MIB, judge, judge_durations
 from lanes import TIMEOUT_SECONDS, Client, Clock, Feature, Interrupted, Lane, NoEffect, Wrong
-from servers import DAYS_MAX, REPLICA, Servers, measure_folders
+from servers import DAYS_MAX, REPLICA, Servers
 
 LOADS = (admin_load, alert_load, fleet_load, metrics_load, series_load, sql_load)
 DAY_SECONDS = 3
@@ -42,6 +42,7 @@ LEADING_SHARE_MIN = 0.25  # of the second half, for n1
 SECOND_SITE_DAYS = 21  # at least, so that all rows of the first site expire
 SECOND_SITE_SECONDS_MAX = 300
 COPIES = "backup and archive"
+PARTS = "local parts of n1"
 
 
 def parse_arguments():
@@ -98,11 +99,12 @@ def calendar_lane(cluster, clock, days, seed):
     return Lane(Client(cluster, seed), [feature], clock, speed=1)
 
 
-def measure_copies(cluster, node):
+def measure_storage(cluster, n1):
     """Without the cold parts, because they have the history, which grows."""
-    copies = measure_folders(cluster.backup, cluster.archive)
-    return {"files": copies["files"] - node["cold parts"],
-            "disk MiB": copies["disk MiB"] - node["cold MiB"]}
+    copies = cluster.measure_copies()
+    copies["disk MiB"] -= n1["cold MiB"]
+    parts = cluster.count_parts(0)
+    return {COPIES: copies, PARTS: {} if parts is None else {"files": parts - n1["cold parts"]}}
 
 
 def watch(cluster, clock, lanes, samples, folder):
@@ -116,7 +118,7 @@ def watch(cluster, clock, lanes, samples, folder):
             with contextlib.suppress(OSError, http.client.HTTPException):
                 measured[f"n{node + 1}"] = cluster.measure(node)
         if "n1" in measured:
-            measured[COPIES] = measure_copies(cluster, measured["n1"])
+            measured |= measure_storage(cluster, measured["n1"])
         for subject, values in measured.items():
             for name, value in values.items():
                 samples[subject, name].append((clock.now(), value))
@@ -133,7 +135,7 @@ def print_progress(cluster, clock, lanes, measured):
     operations = sum(sum(feature.ran) for lane in lanes for feature in lane.features)
     nodes = [f"{subject}{'*' if m['leads'] else ''} {m['resident MiB'] / MIB:.0f}/"
              f"{m['allocated MiB'] / MIB:.0f}/{m['disk MiB'] / MIB:.0f}"
-             for subject, m in measured.items() if subject != COPIES]
+             for subject, m in measured.items() if subject not in (COPIES, PARTS)]
     print(f"{clock.now():5.0f} s  day {cluster.days:4} {operations:7} operations   "
           "resident/allocated/disk MiB:", *nodes)
 
@@ -164,7 +166,7 @@ def report_growth(samples, seconds):
           f"{'allowed rise':>14}{'peak':>9}")
     on_disk = ("files", "disk MiB")
     for subject, names in (("n1", LIMITS), ("n2", LIMITS), ("n3", on_disk), ("n4", LIMITS),
-                           (COPIES, on_disk)):
+                           (COPIES, on_disk), (PARTS, ("files",))):
         for name in names:
             title = f"{subject}: {name}"
             try:
