@@ -314,6 +314,72 @@ class Rows(RuleCase):
             self.assertEqual(self.restore(f"DATABASE {self.database}")["t"], (False, 0, 72))
             self.mistake("DROP TABLE t CASCADE")
 
+    def test_the_frozen_buckets_of_a_view_are_no_loss_of_a_truncation(self):
+        self.sql(METERS, VIEW, fill("a"), PURGE.format(1))
+        before = self.contents("t", "hours")
+        self.mistake("TRUNCATE t")
+        self.mistake("TRUNCATE t")
+        self.assertEqual(self.restore()["t"], (False, 48, 0))
+        self.assertEqual(self.contents("t", "hours"), before)
+
+    def test_an_emptied_table_does_not_stand_in_for_a_dropped_one(self):
+        self.sql(METERS, fill("a"), "CREATE TABLE u AS SELECT 1 AS n")
+        self.mistake("DROP TABLE t")
+        self.sql(METERS, ONE.format("b"), "DELETE FROM t WHERE v IS NULL")
+        self.mistake("DROP TABLE u")
+        self.restore(f"DATABASE {self.database}")
+        self.said('dropped before the checkpoint do not come back: "t"')
+        self.sql(ONE.format("c"))
+        self.restore(f"DATABASE {self.database}")
+        self.assertNotRegex("\n".join(self.warnings), "do not come back")
+
+    def test_a_copy_with_history_resumes_after_an_update_of_the_original(self):
+        self.sql(METERS, KEEP, fill("a"), fill("b"), PURGE.format(1))
+        copy = self.saved().replace("TABLE t", "TABLE t AS copy")
+        self.sql("UPDATE t SET k = 'c' WHERE k = 'a'")
+        self.restore(copy)
+        self.sql("DELETE FROM copy WHERE ts >= to_timestamp(2 * 86400) AND v = 1")
+        self.assertEqual(self.restore(copy)["copy"], (False, 48, 48))
+        self.assertEqual(self.counts(table="copy"), {"a": 72, "b": 72})
+
+    def test_the_history_of_a_later_source_does_not_count_a_moved_row_twice(self):
+        for loss, target, day in itertools.product(("TRUNCATE t", "DROP TABLE t"),
+                                                   ("TABLE t", "TABLE t AS copy"), (2, 3)):
+            with self.subTest(loss=loss, target=target, day=day):
+                self.sql("DROP TABLE IF EXISTS t, copy", METERS, KEEP, fill("a"), PURGE.format(1))
+                earlier = self.saved().replace("TABLE t", target)
+                self.sql("UPDATE t SET k = 'c' WHERE ts < to_timestamp(2 * 86400)",
+                         PURGE.format(day))
+                self.mistake(loss)
+                self.restore(target)
+                self.fails("55000", f"RESTORE {earlier}", "rows twice")
+
+    def test_the_buckets_of_a_later_source_do_not_join_the_rows_of_an_earlier_one(self):
+        for summary, loss, is_moved in itertools.product(
+                (KEEP, VIEW), ("TRUNCATE t", "DROP TABLE t CASCADE"), (True, False)):
+            if (summary, loss) == (VIEW, "TRUNCATE t"):
+                continue  # the next test has that
+            with self.subTest(summary=summary, loss=loss, is_moved=is_moved):
+                self.sql("DROP TABLE IF EXISTS t CASCADE", METERS, summary, fill("a"))
+                move = "UPDATE t SET k = 'c' WHERE ts = 'epoch'"
+                self.sql("SELECT" if is_moved else move)
+                earlier = self.saved()
+                self.sql(move if is_moved else "SELECT", PURGE.format(2))
+                self.mistake(loss)
+                self.restore(earlier)
+                if is_moved:
+                    self.refuses("55000", "TABLE t", "rows twice")
+                else:
+                    self.restore()
+                    self.assertEqual(self.counts(), {"a": 71, "c": 1})
+
+    def test_a_view_still_counts_a_moved_row_after_a_truncation(self):
+        self.sql(METERS, VIEW, fill("a"))
+        backup = self.saved()
+        self.sql("UPDATE t SET k = 'c' WHERE ts = 'epoch'", PURGE.format(2))
+        self.mistake("TRUNCATE t")
+        self.refuses("55000", backup, "rows twice")
+
     def test_a_truncation_after_the_rate_limit_is_not_taken_for_empty(self):
         self.sql(METERS, fill("a"))
         self.mistake("TRUNCATE t")

@@ -273,16 +273,21 @@ static void warn_of_later_checkpoints(const struct account *a)
 /* --- the earlier drops in a database --- */
 
 /* A script may have created the table again, without its rows. */
-static bool stands_in(const struct table *t, const struct kept_cause *drop)
+static bool has_stand_in(const struct restorer *r, const struct tsdb_view *v,
+                         const struct kept_cause *drop)
 {
-    return t != NULL && (drop->row_count == 0 || series_set_total(t->series) > 0);
+    const struct table *t = catalog_named(v->version->catalog, r->old_database, drop->name);
+    if (t == NULL || drop->row_count == 0) {
+        return t != NULL;
+    }
+    return table_is_base_table(t) ? restore_has_data(r, v, t) : series_set_total(t->series) > 0;
 }
 
-static bool stays_dropped(const struct restorer *r, const struct kept_cause *c)
+static bool stays_dropped(const struct restorer *r, const struct tsdb_view *live,
+                          const struct kept_cause *c)
 {
     return c->kind == KEPT_DROP && restore_names_object(r, c) &&
-           !stands_in(catalog_named(r->source.catalog, r->old_database, c->name), c) &&
-           !stands_in(catalog_named(r->x->context->catalog, r->old_database, c->name), c);
+           !has_stand_in(r, r->source.view, c) && !has_stand_in(r, live, c);
 }
 
 static void warn_of_names(const struct account *a, struct buf *names)
@@ -296,13 +301,20 @@ static void warn_of_names(const struct account *a, struct buf *names)
 
 static void warn_of_earlier_drops(const struct account *a)
 {
+    const struct sql_backend *b = a->r->x->backend;
+    struct tsdb_view *live = NULL;
+    struct err e;
+    if (b->pin(b->self, false, &live, &e) != ERR_OK) {
+        sql_fail_with(a->r->x->context, &e);
+        return;
+    }
     struct kept_causes told = {0};
     struct buf names = {0};
     for (const struct kept_checkpoint *k = a->r->kept.items; k < a->chosen; k++) {
         for (size_t i = 0; i < k->causes.count; i++) {
             struct kept_cause c = k->causes.items[i];
             c.relation_id = 0;
-            if (stays_dropped(a->r, &c) && kept_causes_find(&told, &c) == NULL) {
+            if (kept_causes_find(&told, &c) == NULL && stays_dropped(a->r, live, &c)) {
                 kept_causes_add(&told, &c);
                 buf_printf(&names, "%s\"%.63s\"", names.size > 0 ? ", " : "", c.name);
             }
@@ -315,6 +327,7 @@ static void warn_of_earlier_drops(const struct account *a)
         warn_of_names(a, &names);
     }
     kept_causes_deinit(&told);
+    b->unpin(b->self, live);
 }
 
 void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *k)

@@ -4,7 +4,6 @@
 
 #include "sql/restore/restore_changes.h"
 #include "sql/types/sql_text.h"
-#include "tsdb/rollup/rollup_state.h"
 
 enum { OLDER_LISTED_MAX = 10 };
 #define ALL_KINDS UINT32_MAX
@@ -157,20 +156,6 @@ uint64_t restore_choose_checkpoint(struct restorer *r)
     return prefer_import(r, index);
 }
 
-/* The frozen buckets of its history and of its materialized views count too. The other stored
- * buckets follow from the rows, and may be outdated. */
-static bool source_has_data(const struct restorer *r, const struct table *t)
-{
-    const struct restore_source *s = &r->source;
-    bool has = restore_has_rows(r, s->view, t, INT64_MAX);
-    const struct rollups *all = s->view->version->rollups;
-    const struct rollup_state *view = NULL;
-    for (size_t at = 0; !has && (view = rollups_next_of(all, t->id, &at)) != NULL;) {
-        has = restore_has_rows(r, s->view, catalog_table_of_id(s->catalog, view->id), view->frozen);
-    }
-    return has;
-}
-
 /* A truncation reads no rows, so only its checkpoint can show that it has removed none. */
 static bool has_met_empty_table(const struct restorer *r, const struct kept_cause *c)
 {
@@ -179,7 +164,7 @@ static bool has_met_empty_table(const struct restorer *r, const struct kept_caus
     }
     const struct table *t = catalog_relation(r->source.catalog, c->relation_id);
     bool is_loaded = restore_is_of_database(r) || t == restore_find_named(r, r->source.catalog);
-    return t != NULL && is_loaded && !table_is_view(t) && !source_has_data(r, t);
+    return t != NULL && is_loaded && !table_is_view(t) && !restore_has_data(r, r->source.view, t);
 }
 
 bool restore_skip_empty_source(struct restorer *r)

@@ -57,6 +57,12 @@ static uint64_t merge_mark_of(const struct table *t)
     return t->columns[0].declared.lineage.revival;
 }
 
+/* Whether a RESTORE has brought data into the live table that the old one does not share. */
+static bool is_merged(const struct field_map *map)
+{
+    return merge_mark_of(map->live) != 0 && merge_mark_of(map->live) != merge_mark_of(map->old);
+}
+
 static uint64_t oldest_source(const struct restorer *r, const struct field_map *map)
 {
     const uint64_t marks[] = {merge_mark_of(map->old), merge_mark_of(map->live)};
@@ -74,7 +80,7 @@ static bool lies_between(const struct restorer *r, const struct field_map *map, 
     if (r->is_foreign) {
         return index > 0;
     }
-    if (merge_mark_of(map->live) != 0 && merge_mark_of(map->live) != merge_mark_of(map->old)) {
+    if (is_merged(map)) {
         return index > oldest_source(r, map) ||
                last_trace(r, map->old, kind) > oldest_source(r, map);
     }
@@ -266,14 +272,29 @@ static bool precedes_traces(const struct restorer *r)
     return catalog_cluster_version(r->source.catalog) < CLUSTER_VERSION_6;
 }
 
+/* The old view whose boundary compares with that of a live one, or NULL. A view that an earlier
+ * RESTORE has created has another id. */
+static const struct table *find_old_view(const struct restorer *r, const struct field_map *map,
+                                         const struct table *view)
+{
+    const struct table *old = catalog_table_of_id(r->source.catalog, view->id);
+    for (uint32_t i = 0; old == NULL && map->columns[0].factor == 1 && i < r->items.count; i++) {
+        const struct restore_item *item = r->items.items[i];
+        if (table_is_rollup(item->old) && item->old->declared.rollup.source_id == map->old->id &&
+            strcmp(item->name, view->name) == 0) {
+            old = item->old;
+        }
+    }
+    return old;
+}
+
 /* Whether buckets have frozen since the source was taken. They may count moved rows that are gone. */
 static bool has_frozen_since(struct restorer *r, const struct field_map *map)
 {
     const struct tsdb_view *v = restore_plan_view(r);
     const struct table *view = NULL;
     for (size_t at = 0; (view = sql_next_view_of(v->version->catalog, map->live, &at)) != NULL;) {
-        const struct table *old =
-            r->is_foreign ? NULL : catalog_table_of_id(r->source.catalog, view->id);
+        const struct table *old = r->is_foreign ? NULL : find_old_view(r, map, view);
         if (rollup_frozen_in(v, view) >
             (old != NULL ? rollup_frozen_in(r->source.view, old) : INT64_MIN)) {
             return true;
@@ -282,13 +303,56 @@ static bool has_frozen_since(struct restorer *r, const struct field_map *map)
     return false;
 }
 
-/* Whether the traces add nothing to the row ids, or concern only rows that came after the loss of all old ones. Neither holds once RESTORE or the user has copied old rows back. */
+/* A truncation leaves the frozen buckets of a view, so they may count a moved row even then. */
+static bool may_view_count_moved_row(struct restorer *r, const struct field_map *map)
+{
+    if (r->is_foreign || last_trace(r, map->live, KEPT_MOVED) <= r->source.view->index) {
+        return false;
+    }
+    const struct tsdb_view *v = restore_plan_view(r);
+    const struct table *view = NULL;
+    for (size_t at = 0; (view = sql_next_view_of(v->version->catalog, map->live, &at)) != NULL;) {
+        const struct table *old = catalog_table_of_id(r->source.catalog, view->id);
+        if (!table_is_history(view) && old != NULL &&
+            rollup_frozen_in(v, view) > rollup_frozen_in(r->source.view, old)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The frozen buckets of this source may count a moved row, of which an earlier source has brought
+ * the former version. No row need be missing then. */
+static bool check_later_buckets(const struct restorer *r, const struct field_map *map)
+{
+    uint64_t own_mark = merge_mark_of(map->old);
+    uint64_t own_index = own_mark != 0 ? own_mark >> MARK_SHIFT : r->source.view->index;
+    if (r->is_foreign || oldest_source(r, map) >= own_index || !lies_between(r, map, KEPT_MOVED)) {
+        return true;
+    }
+    const struct table *old = NULL;
+    for (size_t at = 0; (old = sql_next_view_of(r->source.catalog, map->old, &at)) != NULL;) {
+        if (restore_item_of(r, table_relation_id(old)) != NULL &&
+            restore_has_rows(r, r->source.view, old, rollup_frozen_in(r->source.view, old))) {
+            sql_fail(
+                r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                "the aggregates of \"%s\" could count rows twice, because it has the data of an "
+                "earlier source, and an UPDATE or a conversion has changed keys, times or tags",
+                map->live->name);
+            sql_hint(r->x->context, RESTORE_HINT_AS);
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether the traces add nothing to the row ids, or concern only rows that came after the loss of all old ones. Neither holds once RESTORE or the user has copied old rows or buckets back. */
 static bool can_ignore_traces(const struct restorer *r, const struct field_map *map,
                               const struct restore_counts *n)
 {
     uint64_t source = r->source.view->index;
     uint64_t drop = last_cause(r, map->old, KEPT_DROP);
-    return !r->is_foreign && !precedes_traces(r) &&
+    return !r->is_foreign && !precedes_traces(r) && !is_merged(map) &&
            last_trace(r, map->live, KEPT_REFILLED) <= source &&
            n->present - n->differing <= n->untouched &&
            (row_matcher_shares_ids(map) || last_cause(r, map->live, KEPT_TRUNCATE) > source ||
@@ -332,9 +396,9 @@ static void check_missing_rows(struct restorer *r, const struct field_map *map,
     struct sql_context *c = r->x->context;
     const char *required = find_required_field(map);
     bool by_traces = !can_ignore_traces(r, map, &trial->counts);
-    bool is_moved =
-        trial->counts.updated > 0 || (by_traces && lies_between(r, map, KEPT_MOVED) &&
-                                      (has_frozen_since(r, map) || has_other_rows(r, trial)));
+    bool is_moved = trial->counts.updated > 0 || may_view_count_moved_row(r, map) ||
+                    (by_traces && lies_between(r, map, KEPT_MOVED) &&
+                     (has_frozen_since(r, map) || has_other_rows(r, trial)));
     if (required != NULL) {
         sql_fail(c, SQLSTATE_NOT_NULL_VIOLATION,
                  "the old rows of \"%s\" have no value for its column \"%s\"", trial->name,
@@ -412,13 +476,13 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
                         const struct table *before)
 {
     item->merge_mark = next_merge_mark(r, map);
-    if (before == NULL || !check_former_names(r, map)) {
+    if (before == NULL || !check_former_names(r, map) || !check_later_buckets(r, map)) {
         return;
     }
     bool has_key = row_matcher_has_key(map);
     const char *emptied = has_key ? NULL : find_emptied_column(map, before);
-    bool may_double = lies_between(r, map, KEPT_MOVED) || is_inherited(map) ||
-                      (!has_key && may_be_edited(r, map, true)) ||
+    bool may_double = lies_between(r, map, KEPT_MOVED) || may_view_count_moved_row(r, map) ||
+                      is_inherited(map) || (!has_key && may_be_edited(r, map, true)) ||
                       (table_has_row_ids(before) && (!has_key || precedes_traces(r)));
     bool compares = may_double || may_be_converted(map) || find_required_field(map) != NULL ||
                     emptied != NULL || map->is_stricter || item->merge_mark != 0;
@@ -436,7 +500,8 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
     }
     if (trial.restored_count > 0) {
         check_missing_rows(r, map, &trial);
-    } else {
-        item->merge_mark = 0;
+    } else if (item->merge_mark != 0 &&
+               (trial.counts.present > 0 || !restore_has_data(r, r->source.view, item->old))) {
+        item->merge_mark = 0; /* a source with only history needs the mark too */
     }
 }

@@ -5,8 +5,10 @@
 #include "sql/dml/row_writer_state.h"
 #include "sql/restore/row_matcher.h"
 #include "sql/transaction/relations/relation_steps.h"
+#include "tsdb/catalog/history.h"
 #include "tsdb/ended/loaded_series.h"
 #include "tsdb/query/table_statistics.h"
+#include "tsdb/rollup/rollup_copy.h"
 
 enum {
     BATCH_MEMORY_SIZE = 4 * LIMIT_MIB, /* the decoded old and live rows, and the request */
@@ -465,5 +467,16 @@ bool restore_has_rows(const struct restorer *r, const struct tsdb_view *v, const
         has = row_batches_next(&b, &e) != ERR_OK || b.rows.count > 0;
     }
     row_batches_deinit(&b);
+    return has;
+}
+
+bool restore_has_data(const struct restorer *r, const struct tsdb_view *v, const struct table *t)
+{
+    const struct table *levels[ROLLUP_LEVELS_MAX];
+    size_t count = history_levels_of(v->version->catalog, t, levels);
+    bool has = restore_has_rows(r, v, t, INT64_MAX);
+    for (size_t i = 0; i < count && !has; i++) {
+        has = restore_has_rows(r, v, levels[i], rollup_frozen_in(v, levels[i]));
+    }
     return has;
 }

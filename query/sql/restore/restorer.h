@@ -330,6 +330,9 @@ bool restore_rows(const struct restore_source *s, struct restore_item *item,
 /* Whether a table has a row before 'end', or cannot be read. */
 bool restore_has_rows(const struct restorer *r, const struct tsdb_view *v, const struct table *t,
                       int64_t end);
+/* The same for any row, or a frozen bucket of its history. Other buckets follow from the rows, and
+ * a series can outlast its data. */
+bool restore_has_data(const struct restorer *r, const struct tsdb_view *v, const struct table *t);
 /* Freezes a view as far as its rows will be missing. */
 bool restore_freeze(struct restorer *r, struct restore_item *item);
 bool restore_buckets(const struct restore_source *s, struct restore_item *item,
