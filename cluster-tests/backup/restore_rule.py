@@ -373,6 +373,18 @@ class Rows(RuleCase):
                     self.restore()
                     self.assertEqual(self.counts(), {"a": 71, "c": 1})
 
+    def test_the_bucket_of_a_row_that_came_back_and_was_moved_does_not_return(self):
+        for summary, name in (KEEP, "t"), (VIEW, "t"), (KEEP, "copy"):
+            with self.subTest(summary=summary, name=name):
+                self.sql("DROP TABLE IF EXISTS t CASCADE", METERS, summary, fill("a"))
+                target = "TABLE t" + " AS copy" * (name == "copy")
+                earlier = self.saved().replace("TABLE t", target)
+                self.sql(PURGE.format(3))
+                self.mistake("DROP TABLE t CASCADE")
+                self.restore(earlier)
+                self.sql(f"UPDATE {name} SET k = 'c' WHERE ts = 'epoch' AND v = 1")
+                self.fails("55000", f"RESTORE {target}", "rows twice")
+
     def test_a_view_still_counts_a_moved_row_after_a_truncation(self):
         self.sql(METERS, VIEW, fill("a"))
         backup = self.saved()

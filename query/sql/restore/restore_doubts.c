@@ -321,24 +321,32 @@ static bool may_view_count_moved_row(struct restorer *r, const struct field_map 
     return false;
 }
 
-/* The frozen buckets of this source may count a moved row, of which an earlier source has brought
- * the former version. No row need be missing then. */
-static bool check_later_buckets(const struct restorer *r, const struct field_map *map)
+/* Whether a RESTORE may have brought back a row that this source has only in a frozen bucket, and
+ * the row has moved in either table. */
+static bool may_have_moved_from_bucket(const struct restorer *r, const struct field_map *map)
 {
+    uint64_t source = r->source.view->index;
+    uint64_t refill = last_trace(r, map->live, KEPT_REFILLED);
     uint64_t own_mark = merge_mark_of(map->old);
-    uint64_t own_index = own_mark != 0 ? own_mark >> MARK_SHIFT : r->source.view->index;
-    if (r->is_foreign || oldest_source(r, map) >= own_index || !lies_between(r, map, KEPT_MOVED)) {
+    bool has_earlier = oldest_source(r, map) < (own_mark != 0 ? own_mark >> MARK_SHIFT : source);
+    return (has_earlier && lies_between(r, map, KEPT_MOVED)) ||
+           (refill > source && last_trace(r, map->live, KEPT_MOVED) > refill);
+}
+
+/* The bucket of such a row looks missing, even if no row is. */
+static bool check_frozen_buckets(const struct restorer *r, const struct field_map *map)
+{
+    if (r->is_foreign || !may_have_moved_from_bucket(r, map)) {
         return true;
     }
     const struct table *old = NULL;
     for (size_t at = 0; (old = sql_next_view_of(r->source.catalog, map->old, &at)) != NULL;) {
         if (restore_item_of(r, table_relation_id(old)) != NULL &&
             restore_has_rows(r, r->source.view, old, rollup_frozen_in(r->source.view, old))) {
-            sql_fail(
-                r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                "the aggregates of \"%s\" could count rows twice, because it has the data of an "
-                "earlier source, and an UPDATE or a conversion has changed keys, times or tags",
-                map->live->name);
+            sql_fail(r->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+                     "the aggregates of \"%s\" could count rows twice, because it has restored "
+                     "rows, and an UPDATE or a conversion has changed keys, times or tags",
+                     map->live->name);
             sql_hint(r->x->context, RESTORE_HINT_AS);
             return false;
         }
@@ -476,7 +484,7 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
                         const struct table *before)
 {
     item->merge_mark = next_merge_mark(r, map);
-    if (before == NULL || !check_former_names(r, map) || !check_later_buckets(r, map)) {
+    if (before == NULL || !check_former_names(r, map) || !check_frozen_buckets(r, map)) {
         return;
     }
     bool has_key = row_matcher_has_key(map);
