@@ -323,12 +323,13 @@ class Rows(RuleCase):
         self.assertEqual(self.contents("t", "hours"), before)
 
     def test_an_emptied_table_does_not_stand_in_for_a_dropped_one(self):
-        self.sql(METERS, fill("a"), "CREATE TABLE u AS SELECT 1 AS n")
-        self.mistake("DROP TABLE t")
-        self.sql(METERS, ONE.format("b"), "DELETE FROM t WHERE v IS NULL")
+        self.sql(METERS, fill("a"), VIEW, "REFRESH MATERIALIZED VIEW hours",
+                 "CREATE TABLE u AS SELECT 1 AS n")
+        self.mistake("DROP TABLE t CASCADE")
+        self.sql(METERS, VIEW, ONE.format("b"), "DELETE FROM t WHERE v IS NULL")
         self.mistake("DROP TABLE u")
         self.restore(f"DATABASE {self.database}")
-        self.said('dropped before the checkpoint do not come back: "t"')
+        self.said('dropped before the checkpoint do not come back: ("t", "hours"|"hours", "t")')
         self.sql(ONE.format("c"))
         self.restore(f"DATABASE {self.database}")
         self.assertNotRegex("\n".join(self.warnings), "do not come back")

@@ -7,6 +7,7 @@
 
 #include "tsdb/catalog/series.h"
 #include "tsdb/catalog/table_role.h"
+#include "tsdb/rollup/rollup_copy.h"
 
 enum { TOLD_MAX = 20, NAMES_SIZE = 120 };
 
@@ -279,6 +280,11 @@ static bool has_stand_in(const struct restorer *r, const struct tsdb_view *v,
     const struct table *t = catalog_named(v->version->catalog, r->old_database, drop->name);
     if (t == NULL || drop->row_count == 0) {
         return t != NULL;
+    }
+    if (table_is_rollup(t)) { /* it may not have stored its buckets yet */
+        const struct table *rows =
+            catalog_table_of_id(v->version->catalog, t->declared.rollup.source_id);
+        return restore_has_rows(r, v, t, rollup_frozen_in(v, t)) || restore_has_data(r, v, rows);
     }
     return table_is_base_table(t) ? restore_has_data(r, v, t) : series_set_total(t->series) > 0;
 }
