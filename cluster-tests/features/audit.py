@@ -228,13 +228,18 @@ class TableAudit:
         summary.rows = [row for rows in wanted.values() for row in rows]
 
     def before_late_rows(self, key, buckets):
-        """Yields a bucket of history as it last was without stored rows. It returns to that when
-        the late rows go that have replaced some of its own."""
+        """Yields a bucket of history as it last was without stored rows, or after a RESTORE has
+        added those for good. It returns to that when the late rows go that have replaced some of
+        its own."""
         for entry in reversed(self.run.journal):
             table = entry.after.find(self.table.lineage)[1]
-            if table and table.history and key not in buckets(table):
-                if rows := buckets(table.history).get(key):
-                    yield rows
+            if not (table and table.history):
+                continue
+            is_bare = key not in buckets(table)
+            if (is_bare or "Restore" in entry.step.facts()) and (
+                    rows := buckets(table.history).get(key)):
+                yield rows
+            if is_bare:
                 return
 
     def is_new_job(self, job):

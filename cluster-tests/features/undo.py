@@ -431,9 +431,10 @@ class Judge:
         earlier = [(entry, before, after) for entry, before, after
                    in changes_of(self.run.journal[:self.position], name, [source.lineage])
                    if entry.before.tables.get(name) is before or is_lasting(entry, before, after)]
+        undone = self.run.journal[self.position].step
+        is_truncated = isinstance(undone, Truncate) and self.source.tables[undone.table] is source
         was_empty = not source.rows and not (source.history and source.history.rows)
-        if self.statement.table and was_empty and isinstance(
-                self.run.journal[self.position].step, Truncate) and any(
+        if self.statement.table and is_truncated and was_empty and any(
                 is_lasting(*change) and self.offers_checkpoint_of(change[0]) for change in earlier):
             self.run.report("the truncation of an empty table hides a loss", name, *facts)
         if self.statement.table and not contents(source) and any(
