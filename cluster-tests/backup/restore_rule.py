@@ -386,6 +386,18 @@ class Rows(RuleCase):
                 self.sql(f"UPDATE {name} SET k = 'c' WHERE ts = 'epoch' AND v = 1")
                 self.fails("55000", f"RESTORE {target}", "rows twice")
 
+    def test_a_restored_table_may_count_a_row_that_moved_into_frozen_time(self):
+        for name in "t", "copy":
+            with self.subTest(name=name):
+                self.sql("DROP TABLE IF EXISTS t", METERS, KEEP, fill("a"), PURGE.format(1))
+                target = "TABLE t" + " AS copy" * (name == "copy")
+                earlier = self.saved().replace("TABLE t", target)
+                self.sql("UPDATE t SET ts = to_timestamp(60) WHERE ts = to_timestamp(2 * 86400)")
+                self.mistake("DROP TABLE t")
+                self.restore(target)
+                self.sql(PURGE.format(1).replace("'t'", f"'{name}'"))
+                self.fails("55000", f"RESTORE {earlier}", "rows twice")
+
     def test_a_view_still_counts_a_moved_row_after_a_truncation(self):
         self.sql(METERS, VIEW, fill("a"))
         backup = self.saved()

@@ -63,6 +63,13 @@ static bool is_merged(const struct field_map *map)
     return merge_mark_of(map->live) != 0 && merge_mark_of(map->live) != merge_mark_of(map->old);
 }
 
+/* The index in the merge mark of a table that has only the data of this source. */
+static uint64_t own_source(const struct restorer *r, const struct field_map *map)
+{
+    uint64_t mark = merge_mark_of(map->old);
+    return mark != 0 ? mark >> MARK_SHIFT : r->source.view->index;
+}
+
 static uint64_t oldest_source(const struct restorer *r, const struct field_map *map)
 {
     const uint64_t marks[] = {merge_mark_of(map->old), merge_mark_of(map->live)};
@@ -272,13 +279,21 @@ static bool precedes_traces(const struct restorer *r)
     return catalog_cluster_version(r->source.catalog) < CLUSTER_VERSION_6;
 }
 
+/* Whether a RESTORE from this source has filled the live table, and no row has moved in it. */
+static bool is_resumed(const struct restorer *r, const struct field_map *map)
+{
+    return merge_mark_of(map->live) >> MARK_SHIFT == own_source(r, map) &&
+           last_trace(r, map->live, KEPT_MOVED) < map->live->index_created;
+}
+
 /* The old view whose boundary compares with that of a live one, or NULL. A view that an earlier
- * RESTORE has created has another id. */
+ * run has created has another id. One from another source may count a moved row at any time. */
 static const struct table *find_old_view(const struct restorer *r, const struct field_map *map,
                                          const struct table *view)
 {
     const struct table *old = catalog_table_of_id(r->source.catalog, view->id);
-    for (uint32_t i = 0; old == NULL && map->columns[0].factor == 1 && i < r->items.count; i++) {
+    bool goes_by_name = map->columns[0].factor == 1 && is_resumed(r, map);
+    for (uint32_t i = 0; old == NULL && goes_by_name && i < r->items.count; i++) {
         const struct restore_item *item = r->items.items[i];
         if (table_is_rollup(item->old) && item->old->declared.rollup.source_id == map->old->id &&
             strcmp(item->name, view->name) == 0) {
@@ -327,8 +342,7 @@ static bool may_have_moved_from_bucket(const struct restorer *r, const struct fi
 {
     uint64_t source = r->source.view->index;
     uint64_t refill = last_trace(r, map->live, KEPT_REFILLED);
-    uint64_t own_mark = merge_mark_of(map->old);
-    bool has_earlier = oldest_source(r, map) < (own_mark != 0 ? own_mark >> MARK_SHIFT : source);
+    bool has_earlier = oldest_source(r, map) < own_source(r, map);
     return (has_earlier && lies_between(r, map, KEPT_MOVED)) ||
            (refill > source && last_trace(r, map->live, KEPT_MOVED) > refill);
 }
