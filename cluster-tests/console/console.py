@@ -13,8 +13,8 @@ import time
 import unittest
 from urllib.parse import urlencode
 
-from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose, download,
-                           editor_text, go_to, literal, log_in, name, page, run, shoot)
+from console_steps import (CHART, EDITOR, PROGRAMS, Console, await_idle, choose, click_when_loaded,
+                           download, editor_text, go_to, literal, log_in, name, page, run, shoot)
 import demo
 import demo_load
 from testbed.browser import CONTROL, ENTER, LAPTOP, OTHER_HOST, PHONE, TAB
@@ -285,7 +285,7 @@ class Standalone(Journey, Console):
 
     def test_the_cluster_page_lists_the_common_settings_first(self):
         go_to("Cluster")
-        page.click("#settings-show", "Show")
+        click_when_loaded("#settings-show")
         page.find("#settings td", "wal_buffers")
         names = page.texts("#settings td:first-child")
         self.assertIn("ts.wal.wal_level", names)
@@ -298,7 +298,7 @@ class Standalone(Journey, Console):
         for statement in ('CREATE TABLE "<b>" (n int)', "CHECKPOINT", 'DROP TABLE "<b>"'):
             self.sql(statement)
         go_to("Tables")
-        page.click("#kept-show", "Show")
+        click_when_loaded("#kept-show")
         page.find("#kept td", "defaultdb.<b>")
         self.assertRegex(page.texts("#kept pre")[0],
                          r'^RESTORE TABLE "defaultdb"."<b>" FROM CHECKPOINT \d+ DRY RUN;')
@@ -317,7 +317,7 @@ class Standalone(Journey, Console):
                      "DROP DATABASE lost CASCADE"):
             self.sql(text)
         go_to("Tables")
-        page.click("#kept-show", "Show")
+        click_when_loaded("#kept-show")
         page.find("#kept td", "lost.*")
         self.assertEqual([self.sql(text)[0][0] for text in page.texts("#kept pre")[:4]],
                          ["t", "gone_hours", "gone", 'a."b'])

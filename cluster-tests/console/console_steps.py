@@ -64,6 +64,13 @@ def go_to(title):
     page.click("#navigation a", title)
 
 
+def click_when_loaded(selector):
+    """For a control that the page's content pushes down. A click on a moving one can miss it."""
+    page.find(selector)
+    page.wait("the page's content", lambda: not page.texts(".loading"))
+    page.click(selector)
+
+
 def log_in(user, password):
     page.click("#login-user")
     page.press(f"{CONTROL}a{RELEASE}{user}{TAB}")
