@@ -269,14 +269,17 @@ class TableAudit:
 
     def is_in_doubt(self, job, start):
         """Whether a query of this bucket warns of possible repeats. That is no excuse for the
-        first rows that are written into it."""
+        first rows that are written into it, unless one has the time of a counted row. Without
+        primary tags, that row may be of another job."""
         history = self.table.history
 
-        def is_stored(table):
-            return any(job in (None, row.job) and floor(row.time, history.width) == start
-                       for row in table.rows)
+        def times_of(holder):
+            return {row.time for row in holder.rows
+                    if job in (None, row.job) and floor(row.time, history.width) == start}
+        stored = times_of(self.table)
         if "repeats" not in history.announced or (
-                "Write" in self.run.facts and is_stored(self.table) and not is_stored(self.old)
+                "Write" in self.run.facts and stored and not times_of(self.old)
+                and not (self.old.history and stored & times_of(self.old.history))
                 and (job, start) not in history.doubted):
             return False
         reply = self.run.ask(f"SELECT count(*) FROM {self.name}{self.clause_of(job, start)}", 1)
