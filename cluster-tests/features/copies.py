@@ -5,10 +5,11 @@ database. They judge the count of rows in each bucket."""
 import collections
 import concurrent.futures
 import contextlib
+import re
 
 import clients
 from changes import SITES, keep_clause
-from model import DAY, DAYS, STALE, Row, floor, new_id, timestamp
+from model import DAY, DAYS, DOUBT, STALE, Row, floor, new_id, timestamp
 from step import JOBS, SLOT, SLOTS_PER_DAY, Step, step
 
 
@@ -53,7 +54,14 @@ class Copy:
         return collections.Counter((row.job if self.table.kind.has_tags else None,
                                     floor(row.time, self.table.history.width)) for row in rows)
 
-    def judge(self, own=()):
+    def facts_of(self, warning, cutoff):
+        """The copy has purged its own rows before 'cutoff'. A split bucket of the dump counts both
+        stored rows and expired ones."""
+        split = self.counts(self.table.rows) & self.counts(self.table.expired())
+        is_late = cutoff is not None and any(start < cutoff for _, start in split)
+        return ["a late split bucket"] if is_late and re.search(DOUBT, warning) else []
+
+    def judge(self, own=(), cutoff=None):
         """A bucket may be wrong only if its query warns. A warning needs a bucket with rows from
         both sides, or an original that has a gap. The original hides a gap of an announced change
         while none of its parts spans those times, but the copy has other parts."""
@@ -65,7 +73,8 @@ class Copy:
         warnings = [text for text in reply.warnings
                     if not (STALE in text and "changes" in history.announced)]
         if warnings and not ours & theirs and not self.run.ask(query("")).warnings:
-            self.run.report("a needless warning", warnings[0])
+            for warning in warnings:
+                self.run.report("a needless warning", warning, *self.facts_of(warning, cutoff))
         found, wanted = {(job, start): n for job, start, n in reply.rows}, ours + theirs
         for job, start in sorted(key for key in {*found, *wanted} if found.get(key) != wanted[key]):
             where = (f"WHERE time >= '{timestamp(start)}' AND time <"
@@ -112,9 +121,9 @@ class LoadDump(Ending):
             if self.cutoff is not None:
                 copy.sql(f"DELETE FROM {self.table} WHERE time < '{timestamp(self.cutoff)}'")
             copy.load(self.in_batches)
-            copy.judge(own)
+            copy.judge(own, self.cutoff)
             copy.sql(f"DELETE FROM {self.table} WHERE time < '{timestamp(DAYS * DAY)}'")
-            copy.judge(own)
+            copy.judge(own, self.cutoff)
 
 
 @step

@@ -32,4 +32,9 @@ FAULTS: list[Fault] = [
           "Warnings of frozen buckets go by the time ranges of parts. Deleted buckets therefore"
           " still cause them until their part is rewritten, or while it is cold. Needs --paired.",
           "the paired runs differ", {"equal rows", "of frozen buckets", "with a delete"}),
+    Fault("late-dump", NEW,
+          "The rows of a dump are late rows where the table has frozen their times itself. If their"
+          " loaded bucket counts further rows, history takes them for possible repeats."
+          " Rare; seed 416560990 has it.",
+          "a needless warning", {"LoadDump", "a late split bucket"}),
 ]
