@@ -35,6 +35,6 @@ FAULTS: list[Fault] = [
     Fault("late-dump", NEW,
           "The rows of a dump are late rows where the table has frozen their times itself. If their"
           " loaded bucket counts further rows, history takes them for possible repeats."
-          " Rare; seed 416560990 has it.",
+          " Without primary tags, it can count them twice, and queries warn.",
           "a needless warning", {"LoadDump", "a late split bucket"}),
 ]
