@@ -63,6 +63,8 @@ void host_loop_take_finished(void *context);
 
 /* Appends the metrics of the lanes and of the memory budget. */
 void host_metrics_put(void *host, struct buf *out);
+/* The processor time that the calling thread has used. */
+uint64_t host_thread_processor_us(void);
 
 /* Logs the event "ready" when the readiness checks first pass. */
 void host_announce_if_ready(struct host *h);

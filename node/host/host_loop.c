@@ -19,7 +19,7 @@ enum {
     GIVE_BACK_URGENT_MS = 500,
     GIVE_BACK_MIN_MS = 3000,
     GIVE_BACK_MAX_MS = 30000,
-    GIVE_BACK_PAUSE_FACTOR = 100, /* the pause, as a multiple of the time that the last one took */
+    GIVE_BACK_PAUSE_FACTOR = 100, /* the pause, as a multiple of the cost of the last run */
 };
 
 static uint64_t now_ms(const struct host *h)
@@ -261,11 +261,13 @@ static void end_if_hung(struct host *h)
     }
 }
 
+/* The cost is processor time. On a busy machine, most of the elapsed time is spent waiting for a
+ * core, and the pause would be longest just when jobs leave the most memory behind. */
 static void work_give_back(struct job *job)
 {
-    uint64_t begin_ns = uv_hrtime();
+    uint64_t begin_us = host_thread_processor_us();
     mem_give_back();
-    uint64_t pause_ms = (uv_hrtime() - begin_ns) * GIVE_BACK_PAUSE_FACTOR / 1000000;
+    uint64_t pause_ms = (host_thread_processor_us() - begin_us) * GIVE_BACK_PAUSE_FACTOR / 1000;
     pause_ms = pause_ms > GIVE_BACK_MIN_MS ? pause_ms : GIVE_BACK_MIN_MS;
     ((struct host *)job->context)->give_back_pause_ms =
         pause_ms < GIVE_BACK_MAX_MS ? pause_ms : GIVE_BACK_MAX_MS;

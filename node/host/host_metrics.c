@@ -16,8 +16,7 @@ static const char *const labels[LABEL_COUNT] = {
     [LANE_ARCHIVE] = "archive", [LANE_TIER] = "tier",   [LANE_COLD] = "cold",
     [LANE_POOL] = "pool",       [LOOP] = "loop",        [ENCODE] = "encode"};
 
-/* The event loop waits only for events, so its processor time is its busy time. */
-static uint64_t loop_busy_us(void)
+uint64_t host_thread_processor_us(void)
 {
     struct rusage usage = {0};
     (void)getrusage(RUSAGE_THREAD, &usage);
@@ -29,8 +28,9 @@ static void put_lanes(const struct host_lanes *lanes, struct buf *out)
 {
     static const char busy[] = "tidemark_lane_busy_seconds_total";
     static const char threads[] = "tidemark_lane_threads";
+    /* The event loop waits only for events, so its processor time is its busy time. */
     struct lane_load loads[LABEL_COUNT] = {
-        [LOOP] = {1, loop_busy_us()},
+        [LOOP] = {1, host_thread_processor_us()},
         [ENCODE] = {work_threads_count(), work_threads_busy_ns() / 1000}};
     for (unsigned i = 0; i < LANE_COUNT; i++) {
         loads[i] = host_lanes_load(lanes, (enum lane)i);
