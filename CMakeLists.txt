@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
-project(tidemark VERSION 0.6.0 LANGUAGES C
+project(tidemark VERSION 0.7.0 LANGUAGES C
         DESCRIPTION "Raft-replicated time-series database node")
 
 if(NOT CMAKE_BUILD_TYPE)

@@ -63,6 +63,6 @@ COPY --from=build /programs/ /usr/local/bin/
 ARG COMMIT
 LABEL org.opencontainers.image.title="Tidemark" \
     org.opencontainers.image.description="A node of a Raft-replicated time-series database" \
-    org.opencontainers.image.version="0.6.0" \
+    org.opencontainers.image.version="0.7.0" \
     org.opencontainers.image.revision="${COMMIT}" \
     org.opencontainers.image.licenses="Apache-2.0"

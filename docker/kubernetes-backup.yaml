@@ -32,7 +32,7 @@ spec:
             seccompProfile: {type: RuntimeDefault}
           containers:
             - name: backup
-              image: tidemark:0.6.0
+              image: tidemark:0.7.0
               command: [tidemark, backup, "s3://vault/backups/{cluster}", --keep=7, --timeout=10m]
               env:
                 - {name: TIDEMARK_ENDPOINTS, value: "tidemark:7070"}

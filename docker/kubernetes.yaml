@@ -106,7 +106,7 @@ spec:
                 matchLabels: *labels
       containers:
         - name: tidemark
-          image: tidemark:0.6.0
+          image: tidemark:0.7.0
           env:
             - name: TIDEMARK_NAME
               valueFrom:

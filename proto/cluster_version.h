@@ -7,6 +7,7 @@
  *   4   release 0.4.0: manifest format 9
  *   5   release 0.5.0: manifest format 10
  *   6   release 0.6.0: manifest format 11
+ *   7   release 0.7.0: manifest format 12
  *
  * command_list.h gives the version of each command kind.
  *
@@ -35,9 +36,10 @@ enum {
     CLUSTER_VERSION_4 = 4,
     CLUSTER_VERSION_5 = 5,
     CLUSTER_VERSION_6 = 6,
+    CLUSTER_VERSION_7 = 7,
     /* The range of cluster versions that this program supports. */
     CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
-    CLUSTER_VERSION_MAX = CLUSTER_VERSION_6,
+    CLUSTER_VERSION_MAX = CLUSTER_VERSION_7,
 };
 
 /* Refuses a feature that needs a higher version. The text is "<format> needs cluster version

@@ -16,6 +16,7 @@ COMMITS = {
     "0.3.0": "923b1d71b358feea7e2ceff96b4de7faf25b91ba",
     "0.4.0": "647e5b0afcc8c61caa68672ebad3f3bf0f059238",
     "0.5.0": "2378c0f53c0d9156f708ec7ac13dc9dd3c0e9454",
+    "0.6.0": "c57b30ee6ad369f9a4a4dbf7cf3ef1496192cd7c",
 }
 DISAGREEMENT = "checkpoints-differ|(part|manifest|object)-damaged"  # events in a log
 EXIT_NO_COMMIT = 3

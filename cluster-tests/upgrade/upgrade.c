@@ -134,7 +134,7 @@ static void expect_old_program_refuses(struct cluster *c, size_t node)
     cluster_set_program(c, node, old_node);
     cluster_start(c, node, NULL);
     EXPECT(cluster_wait_exit(c, node) != 0);
-    EXPECT(cluster_said(c, node, "hard-state: copy 0: format 6, this program knows 1"));
+    EXPECT(cluster_said(c, node, "hard-state: copy 0: format 7, this program knows 1"));
     EXPECT_INT(run(c, "/usr/bin/diff", "-r --exclude=lock %s %s", copy, cluster_data_dir(c, node)),
                0);
     EXPECT_STR(printed(), "");
@@ -193,7 +193,7 @@ static void expect_finalize_names_n3(struct cluster *c, size_t leader, const cha
 {
     make_leader(c, leader);
     EXPECT_INT(try_client(c, NEW_CLIENT, 0, "upgrade finalize --yes"), 1);
-    EXPECT_CONTAINS(printed(), "cannot raise the cluster version to 6");
+    EXPECT_CONTAINS(printed(), "cannot raise the cluster version to 7");
     EXPECT_CONTAINS(printed(), reason);
     EXPECT(strstr(printed(), "n1 ") == NULL && strstr(printed(), "n2 ") == NULL);
 }
@@ -221,7 +221,7 @@ TEST(upgrade, a_cluster_under_load_is_upgraded_rolled_back_and_finalized)
         expect_agreement(c, l);
     }
     EXPECT_CONTAINS(ask(c, NEW_CLIENT, 2, "upgrade status --format=csv"), "n3,0.1.0,1,1,1\n");
-    EXPECT_CONTAINS(printed(), "not ready for version 6: n3 runs tidemarkd 0.1.0");
+    EXPECT_CONTAINS(printed(), "not ready for version 7: n3 runs tidemarkd 0.1.0");
     expect_finalize_names_n3(c, 0, "n3 runs tidemarkd 0.1.0");
     expect_finalize_names_n3(c, 2, "n3 runs tidemarkd 0.1.0");
     expect_agreement(c, l);
@@ -238,10 +238,10 @@ TEST(upgrade, a_cluster_under_load_is_upgraded_rolled_back_and_finalized)
     restart_as(c, 1, NEW_NODE);
 
     EXPECT_CONTAINS(ask(c, NEW_CLIENT, 1, "upgrade status"), "run `tidemark upgrade finalize`");
-    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 1, "upgrade finalize --yes --format=csv"), "\n6,");
-    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 2, "upgrade finalize --yes"), "already at version 6");
+    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 1, "upgrade finalize --yes --format=csv"), "\n7,");
+    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 2, "upgrade finalize --yes"), "already at version 7");
     expect_agreement(c, l);
-    expect_version(c, 6);
+    expect_version(c, 7);
     expect_old_client_works(c);
 
     cluster_kill(c, 2);
@@ -253,7 +253,7 @@ TEST(upgrade, a_cluster_under_load_is_upgraded_rolled_back_and_finalized)
 static bool n3_was_refused(struct cluster *c, void *context)
 {
     (void)context;
-    return cluster_said(c, 2, "n3 runs tidemarkd 0.1.0, which does not support cluster version 6");
+    return cluster_said(c, 2, "n3 runs tidemarkd 0.1.0, which does not support cluster version 7");
 }
 
 static bool has_three_voters(struct cluster *c, void *context)
@@ -301,7 +301,7 @@ TEST(upgrade, a_new_cluster_starts_at_the_newest_version_and_refuses_an_old_node
     struct cluster_options options = {.name = "new", .founders = 3};
     struct cluster *c = cluster_open(&options);
     cluster_start_all(c);
-    expect_version(c, 6);
+    expect_version(c, 7);
     replace_n3(c, old_node);
     cluster_wait(c, n3_was_refused, NULL, 0, "the refusal of the old n3");
     EXPECT_UINT(cluster_wait_status(c, 2).cluster_id, 0);
@@ -309,7 +309,7 @@ TEST(upgrade, a_new_cluster_starts_at_the_newest_version_and_refuses_an_old_node
     cluster_set_program(c, 2, NEW_NODE);
     cluster_start(c, 2, NULL);
     cluster_wait(c, has_three_voters, NULL, 0, "the new n3 as a voter");
-    expect_version(c, 6);
+    expect_version(c, 7);
     cluster_expect_equal_state(c);
     cluster_close(c);
 }
@@ -433,11 +433,11 @@ static void expect_offline_tools(struct cluster *c, const struct buf *want, unsi
     const char *dir = cluster_data_dir(c, 0);
     EXPECT_INT(run(c, NEW_CLIENT, "wal verify %s", dir), 0);
     EXPECT_INT(run(c, NEW_CLIENT, "wal dump %s", dir), 0);
-    EXPECT((strstr(printed(), "cluster_version") != NULL) == (version == 6));
+    EXPECT((strstr(printed(), "cluster_version") != NULL) == (version == 7));
     EXPECT_INT(
         run(c, NEW_NODE, "salvage %s %s --wal-segment-size=4MiB", dir, cluster_data_dir(saved, 0)),
         0);
-    if (version == 6) {
+    if (version == 7) {
         expect_old_program_refuses(saved, 0);
     }
     start_as(saved, 0, NEW_NODE);
@@ -486,14 +486,14 @@ static void upgrade_standalone(const char *level, bool killed)
     expect_dump(c, &want);
 
     restart_as(c, 0, NEW_NODE);
-    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 0, "upgrade finalize --yes --format=csv"), "\n6,");
+    EXPECT_CONTAINS(ask(c, NEW_CLIENT, 0, "upgrade finalize --yes --format=csv"), "\n7,");
     cluster_kill(c, 0);
     expect_old_program_refuses(c, 0);
-    expect_offline_tools(c, &want, 6);
+    expect_offline_tools(c, &want, 7);
     start_as(c, 0, NEW_NODE);
     (void)ask(c, old_client, 0, "checkpoint");
     restart_as(c, 0, NEW_NODE);
-    expect_version(c, 6);
+    expect_version(c, 7);
     expect_dump(c, &want);
     buf_deinit(&want);
     cluster_close(c);

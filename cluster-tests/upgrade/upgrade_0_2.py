@@ -168,7 +168,7 @@ class Upgrade(unittest.TestCase):
         command[2] = self.cluster.clients[leader]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120)
         self.assertEqual(done.returncode, 1)
-        self.assertIn("version to 6: n", done.stderr)
+        self.assertIn("version to 7: n", done.stderr)
         self.assertIn("n3 runs tidemarkd 0.2.0", done.stderr)
 
     def check_features_are_refused(self, node):
@@ -221,7 +221,7 @@ class Upgrade(unittest.TestCase):
         for node in range(c.count):
             self.restart(node, NEW)
         c.finalize()
-        self.check(6)
+        self.check(7)
         self.check_features_work()
         self.change("finalized")
         c.stop(2, signal.SIGKILL)
@@ -229,10 +229,10 @@ class Upgrade(unittest.TestCase):
             [f"{OLD}/tidemarkd", "--name=n3", f"--data-dir={c.data(2)}", "--listen-http=off",
              "--listen-sql=off", f"--listen-client={c.clients[2]}", f"--listen-peer={c.peers[2]}"],
             capture_output=True, text=True, timeout=120)
-        self.assertIn("format 6, this program knows 2", refusal.stderr)
+        self.assertIn("format 7, this program knows 2", refusal.stderr)
         c.start(2)
         c.wait("a healthy cluster", c.healthy)
-        self.check(6)
+        self.check(7)
 
         self.load.end()
         names = " ".join(sorted(path.name for path in self.archive.glob("0*")))

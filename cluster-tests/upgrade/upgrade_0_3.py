@@ -125,9 +125,9 @@ class Upgrade(unittest.TestCase):
             self.assertNotIn("WARNING", c.messages(statement))
         self.check_features_work(c, 10)
         c.restart(2, NEW, signal.SIGKILL)
-        self.check(6)
+        self.check(7)
         rewrite_parts(c)
-        self.check(6)
+        self.check(7)
         self.assertEqual(c.psql(BUCKETS), buckets)
         self.check_copies(dump, buckets)
 

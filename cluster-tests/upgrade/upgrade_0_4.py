@@ -55,9 +55,9 @@ class Upgrade(RollingUpgrade):
         self.use_version_5()
         self.change(2)
         c.restart(2, NEW, signal.SIGKILL)
-        self.check(6)
+        self.check(7)
         rewrite_parts(c)
-        self.check(6)
+        self.check(7)
         self.check_load()
         self.check_copies()
 

@@ -186,20 +186,20 @@ class Upgrade(unittest.TestCase):
         for node in range(c.count):
             self.restart(node, NEW)
         c.finalize()
-        self.stage("finalized", version=6)
+        self.stage("finalized", version=7)
         self.restart(c.await_leader(), NEW, signal.SIGKILL)
         self.load.end()
 
         self.check_restore(OLD, "old", "upgraded", 3)
         self.check_restore(OLD, "new", "rolled back", 3)
-        self.check_restore(NEW, "old", "finalized", 6)
+        self.check_restore(NEW, "old", "finalized", 7)
 
         # A backup shares the objects of the release's backup, and then replaces it.
         made = json.loads(c.run_with(NEW, "--format=json", "backup", "s3://vault/old").stdout)
         self.assertLess(made["bytes_copied"], made["bytes"])
         c.run_with(NEW, "backup", "prune", "s3://vault/old", "--keep=1", f"--archive={ARCHIVE}")
         c.run_with(NEW, "backup", "verify", "s3://vault/old")
-        self.check(6)
+        self.check(7)
 
         c.psql("DELETE FROM history WHERE n = 500; VACUUM (COLD) history; SELECT tier_now()")
         for node in range(c.count):

@@ -165,11 +165,11 @@ class Upgrade(unittest.TestCase):
         self.await_cost("series", before["series"] / 4)
         self.assertGreaterEqual(min(self.metric("series_ended")), SERIES - PODS * METRICS)
         self.assertEqual(self.metric("series"), series)
-        self.check(6)
+        self.check(7)
 
         self.change_ended_series()
         c.restart(c.await_leader(), NEW, signal.SIGKILL)
-        self.check(6)
+        self.check(7)
         self.load.end()
         for node in range(c.count):
             stored = {int(n) for n in c.psql("SELECT n FROM load", node).split()}

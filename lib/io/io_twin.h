@@ -17,7 +17,7 @@
 
 #include "io/io.h"
 
-enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 6 };
+enum { IO_TWIN_SIZE = 64 * 1024, IO_TWIN_HEADER_SIZE = 24, IO_TWIN_FORMAT_MAX = 7 };
 
 struct io_twin;
 

@@ -73,7 +73,7 @@ TEST(identity, a_hello_says_the_start_in_force_and_proves_the_one_asked_for)
     identity_hello_make(&self, 0, &h);
     EXPECT_UINT(h.protocol, PEER_PROTOCOL);
     EXPECT_UINT(h.cluster_version_min, 1);
-    EXPECT_UINT(h.cluster_version_max, 6);
+    EXPECT_UINT(h.cluster_version_max, 7);
     EXPECT_UINT(h.cluster_id, CLUSTER);
     EXPECT_UINT(h.directory_id, OWN);
     EXPECT_UINT(h.start_counter, 3);

@@ -137,7 +137,7 @@ TEST(member_upgrade, finalize_names_a_member_that_is_old_or_unreachable)
     open_at_version_1(&s, WAL_LEVEL_BYRL);
     solo_add_standby(&s);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
-    EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 6: n2 runs tidemarkd");
+    EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 7: n2 runs tidemarkd");
     member_peer_down(s.member, 2);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
     EXPECT_CONTAINS(ask.text, "n2 is unreachable");

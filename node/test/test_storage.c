@@ -518,6 +518,6 @@ TEST(storage, a_directory_of_a_later_cluster_version_is_refused)
     EXPECT_OK(storage_require_version(s, 99, NULL));
     EXPECT_OK(storage_close(s, false, NULL));
     EXPECT_ERR(storage_open(&options, &s, &e), ERR_UNSUPPORTED);
-    EXPECT_CONTAINS(e.text, "format 99, this program knows 6: run a newer tidemarkd");
+    EXPECT_CONTAINS(e.text, "format 99, this program knows 7: run a newer tidemarkd");
     fake_disk_destroy(d);
 }

@@ -15,7 +15,7 @@
  *                count varint | (id varint, index_created varint, tags blob) ...    by rising id
  *            | sections (sections.h), up to the end of the file            from format 7 on
  *
- * The version in the header is the format: 6 to 11 at the cluster versions 1 to 6. From format 7
+ * The version in the header is the format: 6 to 12 at the cluster versions 1 to 7. From format 7
  * on, the series files (series_file.h) are listed as the parts of VGroup 4. The series in the
  * manifest itself are those with higher ids than the files have. From format 8 on, the parts of
  * ordinary tables have VGroup 5, and are listed before the series files. The list files
@@ -44,7 +44,7 @@
 #include "tsdb/store/part.h"
 #include "tsdb/store/tombstones.h"
 
-enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 11, MANIFEST_PAGE_FILES_MAX = 2048 };
+enum { MANIFEST_FORMAT_MIN = 6, MANIFEST_FORMAT_MAX = 12, MANIFEST_PAGE_FILES_MAX = 2048 };
 
 /* A decoded manifest, which owns its members. A caller that takes over a member sets it to NULL. */
 struct manifest {

@@ -24,6 +24,7 @@ static const uint16_t part_versions[] = {
     [CLUSTER_VERSION_4] = PART_VERSION_BUNDLES,
     [CLUSTER_VERSION_5] = PART_VERSION_BUNDLES,
     [CLUSTER_VERSION_6] = PART_VERSION_TEXT,
+    [CLUSTER_VERSION_7] = PART_VERSION_TEXT,
 };
 
 _Static_assert(sizeof part_versions / sizeof *part_versions == CLUSTER_VERSION_MAX + 1,

@@ -125,7 +125,7 @@ TEST(manifest, a_newer_version_is_refused_as_such)
     bytes_put_u16(file.data + 4, MANIFEST_FORMAT_MAX + 1);
     repair(&file);
     EXPECT_ERR(manifest_decode(buf_bytes(&file), &m, &f.err), ERR_UNSUPPORTED);
-    EXPECT_STR(f.err.text, "it has format version 12, this program knows 6 to 11");
+    EXPECT_STR(f.err.text, "it has format version 13, this program knows 6 to 12");
     buf_deinit(&file);
     fixture_close(&f);
 }

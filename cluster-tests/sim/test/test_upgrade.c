@@ -112,7 +112,7 @@ TEST(upgrade, a_node_that_returns_with_the_old_program_is_refused_and_keeps_its_
     uint64_t last = wal_index_last(storage_wal(away->storage, STORAGE_RAFT));
     world_run_for(w, 10 * WORLD_SECOND);
     struct member_status s = member_status(away->member);
-    EXPECT_CONTAINS(s.message, "does not support cluster version 6");
+    EXPECT_CONTAINS(s.message, "does not support cluster version 7");
     EXPECT_UINT(s.directory_id, id);
     EXPECT_UINT(storage_cluster_version(away->storage), 1);
     EXPECT_UINT(wal_index_last(storage_wal(away->storage, STORAGE_RAFT)), last);

@@ -310,9 +310,9 @@ TEST(io_twin, a_newer_format_is_unsupported_not_damage)
 {
     for (unsigned copy = 0; copy < 2; copy++) {
         struct fixture f = fixture_open(text("one"));
-        forge(&f, paths[copy], MAGIC, 7, 7, "future");
+        forge(&f, paths[copy], MAGIC, 8, 7, "future");
         EXPECT_ERR(reopen(&f), ERR_UNSUPPORTED);
-        EXPECT_CONTAINS(f.err.text, "format 7, this program knows 6");
+        EXPECT_CONTAINS(f.err.text, "format 8, this program knows 7");
         fixture_close(&f);
     }
 }
