@@ -38,6 +38,7 @@ cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_COD
     ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(descriptors operations/descriptors.py)
+cluster_python_test(durable_start operations/durable_start.py)
 cluster_python_test(option_sources operations/option_sources.py)
 cluster_python_test(shared_address operations/shared_address.py)
 cluster_python_test(doctor operations/doctor.py CLASSES Secured)

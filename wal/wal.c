@@ -205,6 +205,20 @@ enum err_code wal_open(const struct wal_options *options, struct wal **out,
     return ERR_OK;
 }
 
+enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced, struct err *e)
+{
+    CHECK(!options->fresh);
+    CHECK(options->position == NULL);
+    enum err_code code = check_options(options, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct wal *w = make(options);
+    code = wal_recovery_check(w, options, lsn_synced, e);
+    wal_abandon(w);
+    return code;
+}
+
 void wal_abandon(struct wal *w)
 {
     CHECK(w == NULL || w->dir != NULL);

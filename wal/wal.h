@@ -31,6 +31,7 @@
 
 struct wal;
 struct wal_position_file;
+struct wal_report;
 
 enum wal_role { WAL_RAFT = 1, WAL_LOCAL = 2 };
 
@@ -70,7 +71,7 @@ void wal_extent_decode(struct cursor *in, struct wal_extent *out);
 enum wal_recovery_mode {
     WAL_TOLERATE_CORRUPTED_TAIL_RECORDS = 0,
     WAL_ABSOLUTE_CONSISTENCY = 1,
-    WAL_POINT_IN_TIME_RECOVERY = 2, /* default */
+    WAL_POINT_IN_TIME_RECOVERY = 2,
     WAL_SKIP_ANY_CORRUPTED_RECORDS = 3,
 };
 
@@ -96,6 +97,9 @@ struct wal_options {
     /* This local WAL only duplicates another log. It opens after a loss even if the disk is
      * full. */
     bool copy;
+    /* Local role. Whatever the mode, the log does not open if it lacks a record that it had synced,
+     * or a segment (safety-rules.md A14). */
+    bool keeps_synced;
     bool fresh;               /* the directory has never held a log: 'extent' is ignored */
     struct wal_extent extent; /* the last one that extent_changed() made durable */
     /* Local role. A loss of entries up to here is ERR_CORRUPT in every mode, so that the caller can
@@ -118,6 +122,9 @@ struct wal_options {
     /* Reports the progress of wal_open() on the log's thread, before it reads the segment at
      * 'lsn'. The byte counts advance by whole segments. May be NULL. */
     void (*progress)(void *context, uint64_t lsn, uint64_t bytes_done, uint64_t bytes_left);
+    /* Called by wal_open() when the recovery mode has accepted a loss, before the log is changed.
+     * The report has only the fields on that loss. An error fails the open. May be NULL. */
+    enum err_code (*loss_accepted)(void *context, const struct wal_report *report, struct err *e);
     void *context;
 };
 
@@ -169,6 +176,10 @@ struct wal_report {
  *   ERR_INVALID      a segment of another log, cluster or node, or another segment size */
 MUST_CHECK enum err_code wal_open(const struct wal_options *options, struct wal **out,
                                   struct wal_report *report, struct err *e);
+/* Fails as wal_open() would refuse an existing log, but writes nothing. It takes 'lsn_synced' from
+ * the position record in place of options->position. */
+MUST_CHECK enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced,
+                                   struct err *e);
 /* Closes the log cleanly. Syncs it with its identifiers and a MARK, and stores the durable LSN
  * in the extent. The log is freed even after ERR_IO. */
 MUST_CHECK enum err_code wal_close(struct wal *w, struct err *e);

@@ -360,23 +360,48 @@ static enum err_code check_extent(const struct wal *w, const struct wal_extent *
     return ERR_OK;
 }
 
+static enum err_code check_files(struct wal_directory *d, struct wal *w,
+                                 const struct wal_options *o, struct err *e)
+{
+    CHECK(d->count == 0);
+    CHECK(w->set.count == 0);
+    enum err_code code = list(d, w, e);
+    if (code == ERR_OK) {
+        code = check_headers(d, w, e);
+    }
+    return code == ERR_OK ? check_outside(d, w, o, e) : code;
+}
+
+enum err_code wal_directory_read(struct wal_directory *d, struct wal *w,
+                                 const struct wal_options *o, struct err *e)
+{
+    CHECK(!o->fresh);
+    CHECK(w->set.count == 0);
+    bool exists = false;
+    enum err_code code = check_extent(w, &o->extent, e);
+    if (code == ERR_OK) {
+        code = io_exists(w->io, w->dir, &exists, e);
+    }
+    if (code == ERR_OK && exists) {
+        code = check_files(d, w, o, e);
+    }
+    if (code != ERR_OK) {
+        return code;
+    }
+    w->writer.extent = o->extent;
+    wal_set_clear(&w->set, o->extent.segment_first);
+    wal_table_reset(&w->table, o->extent.index_cut);
+    return fill_set(d, w, e);
+}
+
 enum err_code wal_directory_find(struct wal_directory *d, struct wal *w,
                                  const struct wal_options *o, struct err *e)
 {
     CHECK(d->count == 0);
     CHECK(w->set.count == 0);
     enum err_code code = make_directory(w, o->fresh, e);
-    if (code == ERR_OK && !o->fresh) {
-        code = check_extent(w, &o->extent, e);
-    }
     if (code == ERR_OK) {
-        code = list(d, w, e);
-    }
-    if (code == ERR_OK) {
-        code = check_headers(d, w, e);
-    }
-    if (code == ERR_OK) {
-        code = check_outside(d, w, o, e);
+        code = o->fresh ? check_files(d, w, o, e) : wal_directory_read(d, w, o, e);
     }
     if (code == ERR_OK) {
         code = adopt_spares(w, e);
@@ -386,14 +411,9 @@ enum err_code wal_directory_find(struct wal_directory *d, struct wal *w,
     }
     if (o->fresh) {
         w->writer.extent = (struct wal_extent){.segment_first = 1};
-        code = remove_outside(d, w, e);
-        return code == ERR_OK ? make_first_segment(w, e) : code;
     }
-    w->writer.extent = o->extent;
-    wal_set_clear(&w->set, o->extent.segment_first);
-    wal_table_reset(&w->table, o->extent.index_cut);
-    code = fill_set(d, w, e);
-    return code == ERR_OK ? remove_outside(d, w, e) : code;
+    code = remove_outside(d, w, e);
+    return code == ERR_OK && o->fresh ? make_first_segment(w, e) : code;
 }
 
 /* --- side files, segment headers and lost/ --- */

@@ -38,6 +38,10 @@ void wal_directory_deinit(struct wal_directory *d);
  * unchanged. */
 MUST_CHECK enum err_code wal_directory_find(struct wal_directory *d, struct wal *w,
                                             const struct wal_options *options, struct err *e);
+/* Like wal_directory_find() for an existing log, but changes no file and leaves w->pool empty. A
+ * missing directory counts as an empty one. */
+MUST_CHECK enum err_code wal_directory_read(struct wal_directory *d, struct wal *w,
+                                            const struct wal_options *options, struct err *e);
 /* All entries of side files, in order of LSN. */
 MUST_CHECK enum err_code wal_directory_load_sides(const struct wal_directory *d, struct wal *w,
                                                   struct wal_side_list *sides, struct err *e);

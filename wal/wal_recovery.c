@@ -11,6 +11,7 @@
 #include "base/mem.h"
 #include "wal/wal_directory.h"
 #include "wal/wal_mutation.h"
+#include "wal/wal_position_file.h"
 #include "wal/wal_settle.h"
 
 const char *const wal_recovery_mode_names[] = {
@@ -36,6 +37,7 @@ struct recovery {
     uint64_t said_us;        /* when progress was last logged */
     bool set_aside;          /* the damaged segments were copied to lost/ */
     bool last_incomplete;    /* the last segment's file is missing or short */
+    uint64_t segment_short;  /* the first segment whose file is missing or short; 0: none */
     uint64_t segment_known;  /* the last segment with an intact record header */
     uint64_t sequence_known;
     uint64_t lsn_durable;
@@ -74,7 +76,8 @@ static bool header_is_zero(struct wal_reader *reader)
     return bytes_is_zero(bytes_of(header, WAL_SEGMENT_HEADER_SIZE));
 }
 
-static enum err_code state_durable(struct recovery *r, struct err *e)
+/* 'stated' is the durable LSN according to the position record. */
+static enum err_code find_durable(struct recovery *r, uint64_t stated, struct err *e)
 {
     CHECK(r->lsn_durable == 0);
     CHECK(r->w->set.count > 0);
@@ -89,7 +92,6 @@ static enum err_code state_durable(struct recovery *r, struct err *e)
     if (writer->extent.lsn_durable > r->lsn_durable) {
         r->lsn_durable = writer->extent.lsn_durable;
     }
-    uint64_t stated = wal_tail_lsn_stated(r->w);
     if (stated > r->lsn_durable) {
         r->lsn_durable = stated;
     }
@@ -100,7 +102,20 @@ static enum err_code state_durable(struct recovery *r, struct err *e)
     if (header_is_zero(&r->reader) && r->lsn_durable < first) {
         r->lsn_durable = first;
     }
-    return WAL_MUTATED(EXTENT_DURABLE) ? ERR_OK : wal_writer_state_durable(writer, e);
+    return ERR_OK;
+}
+
+static enum err_code state_durable(struct recovery *r, struct err *e)
+{
+    CHECK(r->lsn_durable == 0);
+    CHECK(r->w->set.count > 0);
+    const struct wal_position_file *position = r->w->position;
+    uint64_t synced = position != NULL ? wal_position_file_end(position).lsn : 0;
+    enum err_code code = find_durable(r, wal_tail_lsn_stated(r->w, synced), e);
+    if (code != ERR_OK || WAL_MUTATED(EXTENT_DURABLE)) {
+        return code;
+    }
+    return wal_writer_state_durable(&r->w->writer, e);
 }
 
 /* --- replay --- */
@@ -224,6 +239,7 @@ static enum err_code replay_segment(struct recovery *r, uint64_t segment, struct
     }
     if (!wal_set_at(&w->set, segment)->present || !wal_reader_complete(&r->reader)) {
         r->report->segments_missing++;
+        r->segment_short = r->segment_short != 0 ? r->segment_short : segment;
         r->last_incomplete = segment == wal_set_last(&w->set);
         log_warn(w->log, "wal", "segment-missing", "dir=%s segment=%" PRIu64 " size=%" PRIu64,
                  w->dir, segment, r->reader.file_size);
@@ -325,6 +341,40 @@ static bool at_the_end(const struct recovery *r, const struct wal_first_loss *lo
            wal_lsn_segment(&r->w->layout, loss->lsn) >= r->replay.segment_last_seen;
 }
 
+/* Whether a crash cannot explain the loss. It can only tear what was written after the last sync,
+ * and it leaves every segment at its full size. */
+static bool was_synced(const struct recovery *r, const struct wal_first_loss *loss)
+{
+    CHECK(loss->lsn != 0);
+    CHECK(loss->found);
+    return loss->lsn < r->lsn_durable || r->last_incomplete ||
+           loss->lsn < wal_lsn_first(&r->w->layout, wal_set_last(&r->w->set));
+}
+
+static enum err_code refuse_synced(const struct recovery *r, const struct wal_first_loss *loss,
+                                   struct err *e)
+{
+    CHECK(loss->lsn != 0);
+    CHECK(loss->found);
+    const struct wal *w = r->w;
+    char name[WAL_SEGMENT_NAME_SIZE];
+    segment_name(w, loss->lsn, name);
+    uint64_t segment = wal_lsn_segment(&w->layout, loss->lsn);
+    bool is_missing = segment < w->set.first || segment > wal_set_last(&w->set) ||
+                      !wal_set_at(&w->set, segment)->present;
+    const char *cause = is_missing                    ? "is missing"
+                        : segment == r->segment_short ? "is too short"
+                                                      : "is corrupt";
+    return err_set(e, ERR_CORRUPT,
+                   "log %s: segment %s %s, so synced writes after entry %" PRIu64
+                   " are lost (offset %" PRIu64 "); nothing was changed; put the log's files back, "
+                   "restore a backup, or accept the loss with --recovery-mode "
+                   "point_in_time_recovery (drops %" PRIu64 " intact later entries too) or "
+                   "skip_any_corrupted_records",
+                   w->dir, name, cause, loss->index_kept, wal_lsn_offset(&w->layout, loss->lsn),
+                   loss->entries_after);
+}
+
 static enum err_code decide(struct recovery *r, struct err *e)
 {
     CHECK(r->replay.table == &r->w->table);
@@ -337,6 +387,12 @@ static enum err_code decide(struct recovery *r, struct err *e)
     if (loss->found && loss->index_kept < r->options->index_covered) {
         return refuse_position(r, loss->lsn, "damaged below the checkpoint", e);
     }
+    if (loss->found && r->options->keeps_synced && was_synced(r, loss)) {
+        return refuse_synced(r, loss, e);
+    }
+    r->report->loss_found = loss->found;
+    r->report->lsn_lost = loss->lsn;
+    r->report->index_kept = loss->index_kept;
     switch (w->recovery_mode) {
     case WAL_ABSOLUTE_CONSISTENCY:
         if (loss->found) {
@@ -544,9 +600,6 @@ static void fill_report(struct recovery *r)
     CHECK(r->replay.table == &r->w->table);
     struct wal *w = r->w;
     struct wal_report *report = r->report;
-    report->loss_found = r->replay.first_loss.found;
-    report->lsn_lost = r->replay.first_loss.lsn;
-    report->index_kept = r->replay.first_loss.index_kept;
     bool kept_behind = report->loss_found && wal_index_last(w) > report->index_kept;
     report->index_gaps = kept_behind ? wal_index_last(w) : r->replay.index_gaps;
     report->lsn_first = wal_lsn_first(&w->layout, w->set.first);
@@ -613,6 +666,9 @@ static enum err_code recover(struct recovery *r, struct err *e)
     if (code == ERR_OK) {
         code = decide(r, e);
     }
+    if (code == ERR_OK && r->report->loss_found && r->options->loss_accepted != NULL) {
+        code = r->options->loss_accepted(r->options->context, r->report, e);
+    }
     if (code == ERR_OK) {
         code = settle(r, e);
     }
@@ -630,6 +686,17 @@ static enum err_code recover(struct recovery *r, struct err *e)
     return code;
 }
 
+static void release(struct recovery *r)
+{
+    CHECK(r->w != NULL);
+    CHECK(r->identifiers.size % WAL_IDENTIFIER_SIZE == 0);
+    wal_reader_deinit(&r->reader);
+    wal_replay_deinit(&r->replay);
+    wal_side_list_deinit(&r->sides);
+    wal_directory_deinit(&r->directory);
+    buf_deinit(&r->identifiers);
+}
+
 enum err_code wal_recover(struct wal *w, const struct wal_options *options,
                           struct wal_report *report, struct err *e)
 {
@@ -640,10 +707,28 @@ enum err_code wal_recover(struct wal *w, const struct wal_options *options,
     *report = (struct wal_report){0};
     wal_reader_init(&r.reader);
     enum err_code code = recover(&r, e);
-    wal_reader_deinit(&r.reader);
-    wal_replay_deinit(&r.replay);
-    wal_side_list_deinit(&r.sides);
-    wal_directory_deinit(&r.directory);
-    buf_deinit(&r.identifiers);
+    release(&r);
+    return code;
+}
+
+enum err_code wal_recovery_check(struct wal *w, const struct wal_options *options,
+                                 uint64_t lsn_synced, struct err *e)
+{
+    CHECK(w->set.count == 0);
+    CHECK(w->table.count == 0);
+    struct wal_report report = {0};
+    struct recovery r = {.w = w, .options = options, .report = &report};
+    wal_reader_init(&r.reader);
+    enum err_code code = wal_directory_read(&r.directory, w, options, e);
+    if (code == ERR_OK) {
+        code = find_durable(&r, wal_tail_lsn_stated(w, lsn_synced), e);
+    }
+    if (code == ERR_OK) {
+        code = replay_all(&r, e);
+    }
+    if (code == ERR_OK) {
+        code = decide(&r, e);
+    }
+    release(&r);
     return code;
 }

@@ -20,5 +20,9 @@
  * after an error. */
 MUST_CHECK enum err_code wal_recover(struct wal *w, const struct wal_options *options,
                                      struct wal_report *report, struct err *e);
+/* Takes only the steps of wal_recover() that read and decide. 'w' is then fit only for
+ * wal_abandon(). */
+MUST_CHECK enum err_code wal_recovery_check(struct wal *w, const struct wal_options *options,
+                                            uint64_t lsn_synced, struct err *e);
 
 #endif

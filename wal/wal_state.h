@@ -78,8 +78,8 @@ void wal_raise_commit(struct wal *w, uint64_t commit);
 /* Call when all entries are synced. Updates index_durable and the position record. ERR_IO leaves
  * the log BROKEN. */
 MUST_CHECK enum err_code wal_note_synced(struct wal *w, struct err *e);
-/* Returns the durable LSN from the position record, or 0. */
-uint64_t wal_tail_lsn_stated(const struct wal *w);
+/* Returns the durable LSN that follows from 'lsn', that of the position record. */
+uint64_t wal_tail_lsn_stated(const struct wal *w, uint64_t lsn);
 /* After recovery. If the tail is lost and the position record names its last entry, appends a
  * MARK with that index and term. The caller then recovers the log again: the MARK turns the
  * unknown end into holes, which any node that holds that entry can fill. */

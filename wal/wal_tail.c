@@ -26,17 +26,16 @@ enum err_code wal_note_synced(struct wal *w, struct err *e)
     return wal_position_file_put(w->position, &end, e) == ERR_OK ? ERR_OK : wal_break(w, e);
 }
 
-uint64_t wal_tail_lsn_stated(const struct wal *w)
+uint64_t wal_tail_lsn_stated(const struct wal *w, uint64_t lsn)
 {
     CHECK(w->set.count > 0);
     CHECK(w->layout.segment_size > WAL_RECORD_ALIGNMENT);
-    if (w->position == NULL || WAL_MUTATED(NO_POSITION)) {
+    if (WAL_MUTATED(NO_POSITION)) {
         return 0;
     }
     /* The position record can point past the last segment only if an older extent was restored.
      * Clamping it to that segment's end still reveals the loss. */
     uint64_t limit = wal_lsn_of(&w->layout, wal_set_last(&w->set) + 1, 0);
-    uint64_t lsn = wal_position_file_end(w->position).lsn;
     return lsn < limit ? lsn : limit;
 }
 

@@ -226,8 +226,9 @@ static enum cli_exit run_acknowledge(struct cli *cli)
     record_bool(w, response->cleared != 0);
     record_close(w);
     if (!response->cleared) {
-        cli_note(cli, "this node reports no contradiction; to clear another node's report, give "
-                      "only its address in --endpoints");
+        cli_note(cli,
+                 "this node reports no contradiction or loss; to clear another node's report, give "
+                 "only its address in --endpoints");
     }
     tidemark__v1__acknowledge_response__free_unpacked(response, NULL);
     return cli_done(cli);
@@ -297,7 +298,7 @@ static const struct cli_command commands[] = {
      .run = run_transfer},
     {.path = "node acknowledge",
      .arguments = "",
-     .summary = "clear the report of a contradicted history on the node in --endpoints",
+     .summary = "clear the report of lost writes or of a contradiction on the node in --endpoints",
      .run = run_acknowledge},
 };
 

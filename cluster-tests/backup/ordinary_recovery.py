@@ -37,6 +37,14 @@ def add(nodes, name, node=0):
                "INSERT INTO notes SELECT 'note ' || nextval('tickets')", node)
 
 
+def start_after_loss(nodes):
+    nodes.start(0)
+    nodes.wait("the report of the loss", lambda: "acknowledged writes may be missing"
+               in nodes.run("status", "--format=json", check=False).stdout)
+    nodes.run("node", "acknowledge")
+    nodes.wait("a healthy node", nodes.healthy)
+
+
 def tidemarkd(*arguments):
     return subprocess.run([f"{PROGRAMS}/tidemarkd", *arguments, "--name=n1", SMALL_LOGS],
                           check=True, capture_output=True, text=True, timeout=WAIT_SECONDS)
@@ -195,7 +203,7 @@ class Recovery(unittest.TestCase):
         self.check_doubts(salvaged)
 
         nodes.flags.append("--recovery-mode=skip_any_corrupted_records")
-        nodes.start_all()
+        start_after_loss(nodes)
         self.check_doubts(nodes)
         self.assertTrue(nodes.log_lines(0, 0, "constraint-not-valid.*devices_site_fkey"))
         nodes.run("checkpoint")
@@ -216,7 +224,7 @@ class Recovery(unittest.TestCase):
             self.assertIn(mode, nodes.run("changes", mode).stdout)
             nodes.stop(0, signal.SIGKILL)
             self.lose_entries(nodes, f"lost in {mode}".encode(), f"lost in {mode}".encode())
-            nodes.start_all()
+            start_after_loss(nodes)
             add(nodes, mode)
             self.refused(nodes, "55000.*WAL was corrupt",
                          f"SELECT * FROM pg_logical_slot_peek_changes('{mode}', NULL, NULL)")

@@ -58,7 +58,8 @@ TEST(life, ends_with_every_acknowledged_row_on_all_three_nodes)
     struct load_options load = {.reads = true};
     struct cluster *c = NULL;
     struct load *l = load_open(&options, &load, &c);
-    EXPECT_UINT(cluster_wait_status(c, 0).wal_level, 2);
+    EXPECT_UINT(cluster_wait_status(c, 0).wal_level, 1);
+    set_level(c, "2");
     load_run(l, ACKS);
 
     /* Synced, then a crash; one copy of what it promised and one of where it stands rot. */

@@ -283,6 +283,15 @@ TEST(tail, when_the_grace_period_expires_the_follower_elects_and_warns)
     finish(&r);
 }
 
+static bool acknowledges_loss(struct cluster *c, void *context)
+{
+    struct node_status status;
+    char endpoints[IO_PATH_MAX];
+    (void)snprintf(endpoints, sizeof endpoints, "--endpoints=%s", cluster_client_address(c, 0));
+    return cluster_status(c, 0, &status) && strstr(status.message, "may be missing") != NULL &&
+           run_tool(context, "node", "acknowledge", endpoints) == 0;
+}
+
 TEST(tail, a_standalone_node_reports_a_lost_tail)
 {
     struct cluster_options options = {.name = "tail", .flags = {"--wal-level=sync"}};
@@ -301,6 +310,9 @@ TEST(tail, a_standalone_node_reports_a_lost_tail)
     cluster_start(r.c, 0, (const char *const[]){"--recovery-mode=absolute_consistency", NULL});
     EXPECT_INT(cluster_wait_exit(r.c, 0), 1);
     cluster_start(r.c, 0, NULL);
+    EXPECT_INT(cluster_wait_exit(r.c, 0), 1);
+    cluster_start(r.c, 0, (const char *const[]){"--recovery-mode=point_in_time_recovery", NULL});
+    cluster_wait(r.c, acknowledges_loss, &r, 0, "the node reports no loss");
     (void)cluster_wait_healthy(r.c);
     EXPECT(cluster_said(r.c, 0, "recovery-mode-decided"));
     EXPECT_UINT(rows_at(&r, 0), ROWS_BEFORE);

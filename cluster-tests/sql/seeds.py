@@ -186,6 +186,8 @@ class Seeds:
 
     @check(r"ts\.wal\.wal_level = 1")
     def wal_level_sync(self):
+        if self.count == 1:
+            self.sql("SET CLUSTER SETTING ts.wal.wal_level = flush")
         self.assertNotEqual(self.status()["wal_level"], 1)
         yield
         self.expect_everywhere('"ts.wal.wal_level"', "1")

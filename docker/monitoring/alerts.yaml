@@ -55,6 +55,16 @@ groups:
             Acknowledged writes may be missing. Follow "Two histories" in docs/lost-writes.md, then
             run "tidemark node acknowledge".
 
+      - alert: TidemarkWritesLost
+        # doctor: 115
+        expr: tidemark_writes_lost == 1
+        labels: {severity: critical}
+        annotations:
+          summary: A start of {{ $labels.instance }} has dropped log records
+          description: >-
+            Acknowledged writes may be missing. Follow "Recovery modes" in docs/corruption.md, then
+            run "tidemark node acknowledge".
+
       - alert: TidemarkFenced
         # doctor: 100
         expr: tidemark_fenced == 1

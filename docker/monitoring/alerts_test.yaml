@@ -70,6 +70,17 @@ tests:
         exp_samples:
           - {labels: '{alertname="TidemarkContradiction", instance="bad"}', value: 1}
 
+  # A start that has dropped records, at once.
+  - interval: 1m
+    input_series:
+      - {series: 'tidemark_writes_lost{instance="bad"}', values: 0 1}
+      - {series: 'tidemark_writes_lost{instance="good"}', values: 0 0}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="TidemarkWritesLost", instance="bad"}', value: 1}
+
   # A fenced node, at once.
   - interval: 1m
     input_series:

@@ -21,6 +21,10 @@ const struct health_check health_checks[] = {
      "Acknowledged writes may be missing. Follow \"Two histories\" in docs/lost-writes.md, then "
      "run \"tidemark node acknowledge\".",
      .for_ms = 0, .terms = {{"tidemark_contradiction", "", 0, ' ', "", '=', 1.0}}, .rank = 110},
+    {"TidemarkWritesLost", "critical", "A start of {{ $labels.instance }} has dropped log records",
+     "Acknowledged writes may be missing. Follow \"Recovery modes\" in docs/corruption.md, then "
+     "run \"tidemark node acknowledge\".",
+     .for_ms = 0, .terms = {{"tidemark_writes_lost", "", 0, ' ', "", '=', 1.0}}, .rank = 115},
     {"TidemarkFenced", "critical",
      "{{ $labels.instance }} is fenced, because a recovery has replaced its cluster",
      "It may have writes that the new cluster lacks. Fetch them as docs/disaster-recovery.md "

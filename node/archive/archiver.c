@@ -444,8 +444,7 @@ enum err_code archiver_allows_command(const struct member *m, const struct comma
     if (command->kind != COMMAND_SET_SETTING || m->state != MEMBER_STANDALONE ||
         m->settings.wal_level != WAL_LEVEL_OFF ||
         settings_read_change(command->body, &c, NULL) != ERR_OK ||
-        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
-            ERR_OK) {
+        settings_apply(m->settings.values, &c, m->upgrade.version, 0, &next, NULL) != ERR_OK) {
         return ERR_OK;
     }
     bool on = settings_value(next, SETTING_KEY_ARCHIVE_MODE) != 0;

@@ -355,6 +355,7 @@ static enum err_code derive(struct config *c, struct err *e)
     c->listen_http_given = !is_default(c, "listen-http");
     c->listen_sql_given = !is_default(c, "listen-sql");
     c->wal_segment_size_given = !is_default(c, "wal-segment-size");
+    c->wal_level_given = !is_default(c, "wal-level");
     c->recovery_mode_given = !is_default(c, "recovery-mode");
     c->cluster = c->peers.count > 0;
     return is_default(c, "external-dir") ? io_join(c->external_dir, c->data_dir, "extern", e)

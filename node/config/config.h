@@ -105,6 +105,7 @@ struct config {
     /* Not in --help: the version at which a new cluster starts; 0: the highest. */
     uint64_t test_cluster_version;
     enum wal_level wal_level; /* the initial level of a new standalone node */
+    bool wal_level_given;
     /* recovery_mode overrides the stored mode for this start only (safety-rules.md D3). */
     bool recovery_mode_given;
     enum wal_recovery_mode recovery_mode;

@@ -44,14 +44,6 @@ static const char *const switch_states[] = {
     NULL,
 };
 
-static const char *const wal_levels[] = {
-    [WAL_LEVEL_OFF] = "off",
-    [WAL_LEVEL_SYNC] = "sync",
-    [WAL_LEVEL_FLUSH] = "flush",
-    [WAL_LEVEL_BYRL] = "byrl",
-    NULL,
-};
-
 #define FIELD(field) offsetof(struct config, field), sizeof((struct config *)0)->field
 
 /* The options, in the order in which --help lists them. */
@@ -74,10 +66,11 @@ static const struct config_option options[] = {
      .fallback = "100", .exact_variable = true,
      .help =
          "without --memory, the memory budget is at most this percentage of the machine's memory"},
-    {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_levels, .fallback = "flush",
-     .help = "the initial WAL level of a standalone node, which decides how durable an "
-             "acknowledged write is (byrl commits through the Raft log); the setting "
-             "ts.wal.wal_level changes it later"},
+    {"wal-level", OPTION_CHOICE, FIELD(wal_level), .choices = wal_level_names, .fallback = "sync",
+     .help =
+         "the initial WAL level of a standalone node, which decides how durable an "
+         "acknowledged write is (byrl commits through the Raft log); the setting "
+         "ts.wal.wal_level changes it later; a node whose level is less durable does not start"},
     {"name", OPTION_NAME, FIELD(name), .fallback_help = "from advertise-peer",
      .help = "the name of this node; without this option, a member retains its current name",
      .heading = "Cluster"},

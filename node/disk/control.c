@@ -8,10 +8,12 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "io/io_twin.h"
+#include "proto/cluster_version.h"
+#include "tsdb/settings/settings.h"
 
 enum {
-    MAGIC = 0x54434d54, /* "TMCT" */
     FLAG_CLEAN = 1,
+    FLAG_POINT_IN_TIME = 2,
     /* The minimum for tests; config.h limits what users may choose. */
     SEGMENT_SIZE_MIN = 64 * LIMIT_KIB,
     ERA_SIZE = 17,
@@ -19,6 +21,14 @@ enum {
 
 _Static_assert(280 + CONTROL_ERAS_MAX * ERA_SIZE <= (int)IO_TWIN_SIZE - (int)IO_TWIN_HEADER_SIZE,
                "the largest control file fits in its twin");
+
+const char *const wal_level_names[] = {
+    [WAL_LEVEL_OFF] = "off",
+    [WAL_LEVEL_SYNC] = "sync",
+    [WAL_LEVEL_FLUSH] = "flush",
+    [WAL_LEVEL_BYRL] = "byrl",
+    NULL,
+};
 
 struct control_file {
     struct io_twin *twin; /* owned */
@@ -51,7 +61,8 @@ void control_encode(const struct control *c, struct buf *out)
     buf_put_u32(out, c->timeline);
     buf_put_u8(out, (uint8_t)c->wal_level);
     buf_put_u8(out, (uint8_t)c->recovery_mode);
-    buf_put_u8(out, c->clean ? FLAG_CLEAN : 0);
+    buf_put_u8(out, (c->clean ? FLAG_CLEAN : 0U) |
+                        (c->is_point_in_time_chosen ? FLAG_POINT_IN_TIME : 0U));
     buf_put_u64(out, c->checkpoint_index);
     buf_put_u64(out, c->checkpoint_term);
     wal_extent_encode(&c->local_extent, out);
@@ -99,12 +110,13 @@ static enum err_code decode_settings(struct cursor *c, struct control *out, stru
     uint8_t mode = cursor_u8(c);
     uint8_t flags = cursor_u8(c);
     if (level > WAL_LEVEL_BYRL || mode > WAL_SKIP_ANY_CORRUPTED_RECORDS ||
-        (flags & ~FLAG_CLEAN) != 0) {
+        (flags & ~(FLAG_CLEAN | FLAG_POINT_IN_TIME)) != 0) {
         return err_set(e, ERR_CORRUPT, "invalid values: WAL level %u, recovery mode %u, flags %u",
                        level, mode, flags);
     }
     out->wal_level = (enum wal_level)level;
     out->recovery_mode = (enum wal_recovery_mode)mode;
+    out->is_point_in_time_chosen = (flags & FLAG_POINT_IN_TIME) != 0;
     out->clean = (flags & FLAG_CLEAN) != 0;
     return ERR_OK;
 }
@@ -178,7 +190,7 @@ enum err_code control_create(struct io *io, const char *dir, const struct contro
     f->control = *first;
     control_encode(first, &f->scratch);
     enum err_code code =
-        io_twin_create(io, dir, "control", MAGIC, buf_bytes(&f->scratch), &f->twin, e);
+        io_twin_create(io, dir, "control", CONTROL_MAGIC, buf_bytes(&f->scratch), &f->twin, e);
     if (code != ERR_OK) {
         control_close(f);
         return code;
@@ -191,7 +203,7 @@ enum err_code control_open(struct io *io, const char *dir, uint64_t directory_id
                            struct control_file **out, struct err *e)
 {
     struct control_file *f = mem_zalloc(sizeof *f);
-    enum err_code code = io_twin_open(io, dir, "control", MAGIC, &f->twin, e);
+    enum err_code code = io_twin_open(io, dir, "control", CONTROL_MAGIC, &f->twin, e);
     if (code == ERR_OK) {
         code = control_decode(io_twin_payload(f->twin), &f->control, e);
     }
@@ -251,6 +263,20 @@ void control_close(struct control_file *f)
     io_twin_close(f->twin);
     buf_deinit(&f->scratch);
     mem_free(f);
+}
+
+/* Below version 7, a reset stores point_in_time_recovery too, so that value shows no choice. */
+bool control_set_recovery_mode(struct control *c, int64_t setting, uint32_t cluster_version)
+{
+    CHECK(setting <= SETTING_RECOVERY_AUTO);
+    enum wal_recovery_mode mode = setting == SETTING_RECOVERY_AUTO
+                                      ? WAL_POINT_IN_TIME_RECOVERY
+                                      : (enum wal_recovery_mode)setting;
+    bool is_chosen = setting == WAL_POINT_IN_TIME_RECOVERY && cluster_version >= CLUSTER_VERSION_7;
+    bool changes = c->recovery_mode != mode || c->is_point_in_time_chosen != is_chosen;
+    c->recovery_mode = mode;
+    c->is_point_in_time_chosen = is_chosen;
+    return changes;
 }
 
 /* --- eras --- */

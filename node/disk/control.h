@@ -11,7 +11,8 @@
  *          | local_applied u64 | era_count u16 | { log u8, index_first u64, term_first u64 } ...
  *          | checkpoint_time_ms u64 | checkpoint_duration_ms u64 | checkpoint_bytes u64
  *
- * little-endian. Format 1 ends with the eras and is still read. wal_promise.h reads it up to the
+ * little-endian. The flags are 1, clean, and from cluster version 7 on 2, is_point_in_time_chosen.
+ * Format 1 ends with the eras and is still read. wal_promise.h reads it up to the
  * extent. The hard state is created first. A directory with a hard state but no control file
  * therefore means that a crash interrupted its creation.
  *
@@ -26,9 +27,11 @@
 #include "io/io.h"
 #include "wal/wal.h"
 
-enum { CONTROL_FORMAT = 2, CONTROL_ERAS_MAX = 64 };
+enum { CONTROL_MAGIC = 0x54434d54 /* "TMCT" */, CONTROL_FORMAT = 2, CONTROL_ERAS_MAX = 64 };
 
 enum wal_level { WAL_LEVEL_OFF = 0, WAL_LEVEL_SYNC = 1, WAL_LEVEL_FLUSH = 2, WAL_LEVEL_BYRL = 3 };
+/* Indexed by enum wal_level, and ended by NULL. */
+extern const char *const wal_level_names[];
 
 /* The log through which changes are committed. */
 enum control_log { CONTROL_LOG_RAFT = 1, CONTROL_LOG_LOCAL = 2 };
@@ -49,8 +52,10 @@ struct control {
     uint32_t timeline;
     enum wal_level wal_level;             /* mirror of ts.wal.wal_level (D3) */
     enum wal_recovery_mode recovery_mode; /* mirror of ts.wal.recovery_mode (D3) */
-    bool clean;                           /* stopped cleanly, and not started since (E6) */
-    uint64_t checkpoint_index;            /* newest durable checkpoint; 0: none */
+    /* An operator has chosen point_in_time_recovery, which is otherwise the stand-in for auto. */
+    bool is_point_in_time_chosen;
+    bool clean;                /* stopped cleanly, and not started since (E6) */
+    uint64_t checkpoint_index; /* newest durable checkpoint; 0: none */
     uint64_t checkpoint_term;
     uint64_t checkpoint_time_ms; /* when the checkpoint became durable, since 1970; 0: not known */
     uint64_t checkpoint_duration_ms; /* how long the checkpoint took */
@@ -81,6 +86,9 @@ MUST_CHECK enum err_code control_write(struct control_file *f, const struct cont
                                        struct err *e);
 unsigned control_bad_copies(const struct control_file *f);
 void control_close(struct control_file *f); /* NULL is fine */
+
+/* Mirrors the value of ts.wal.recovery_mode in memory. Returns whether 'c' has changed. */
+bool control_set_recovery_mode(struct control *c, int64_t setting, uint32_t cluster_version);
 
 /* --- eras: changed in memory only; call control_write() before the first log write of an era
  * --- */

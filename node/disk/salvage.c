@@ -420,7 +420,7 @@ static bool skips_rule(const struct salvage *s, enum succession_weaken rule)
 /* Rule S8. */
 static bool starts_synced(const struct salvage *s)
 {
-    return !s->options->strict && !skips_rule(s, SUCCESSION_WEAKEN_SYNCED);
+    return !skips_rule(s, SUCCESSION_WEAKEN_SYNCED);
 }
 
 /* Names the protections that timeline_start() is about to end. */
@@ -551,8 +551,8 @@ static enum err_code found(struct salvage *s, struct err *e)
     hard->term = s->term;
     control.cluster_id = hard->cluster_id;
     control.wal_level = starts_synced(s) ? WAL_LEVEL_SYNC : WAL_LEVEL_FLUSH;
-    control.recovery_mode =
-        (enum wal_recovery_mode)tsdb_setting_value(s->db, SETTING_KEY_RECOVERY_MODE);
+    (void)control_set_recovery_mode(&control, tsdb_setting_value(s->db, SETTING_KEY_RECOVERY_MODE),
+                                    tsdb_cluster_version(s->db));
     control.checkpoint_index = index;
     control.checkpoint_term = s->term;
     control.local_applied = index;

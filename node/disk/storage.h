@@ -6,6 +6,7 @@
  *   DIR/control.*      what recovery starts from (control.h)
  *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
  *   DIR/contradiction  text; exists until an operator acknowledges a contradiction
+ *   DIR/loss           text; exists until an operator acknowledges that a start has dropped writes
  *   DIR/erased         the last erasure that was carried out (member_erasure.h)
  *   DIR/succession     what the node knows of a recovery (succession.h)
  *   DIR/raft/          the Raft log
@@ -43,6 +44,12 @@ struct storage_progress {
     _Atomic(uint64_t) bytes_left;
 };
 
+/* Test switches, as in node/member/member_weaken.h. A release build ignores them. */
+enum storage_weaken {
+    STORAGE_WEAKEN_SYNCED = 1U << 0,      /* A14: a start drops synced records unasked */
+    STORAGE_WEAKEN_LOSS_REPORT = 1U << 1, /* A14: a loss leaves no marker file */
+};
+
 struct storage_options {
     struct io *io;
     const struct log *log;
@@ -53,20 +60,25 @@ struct storage_options {
     uint64_t segment_size;   /* bytes per log segment, if the directory is new */
     bool segment_size_given; /* an existing directory must have segment_size too */
     int recovery_mode;       /* enum wal_recovery_mode for this start; -1: as in the control file */
-    uint32_t timeline;       /* the timeline, if the directory is new; 0: the first */
+    /* The level that the operator has named, or NULL. An existing directory keeps its own level, and
+     * does not open if that is less durable. */
+    const enum wal_level *wal_level;
+    uint32_t timeline; /* the timeline, if the directory is new; 0: the first */
     /* A salvage or restore fills the directory. Until storage_mark_filled(), an open without
      * this option fails with ERR_STATE. */
     bool filling;
     struct storage_progress *progress;   /* may be NULL; used until storage_open() returns */
     const struct cold_place *cold_place; /* for the salvage of a succession; may be NULL */
     unsigned succession_weaken;          /* rules that a test disables: enum succession_weaken */
+    unsigned weaken;                     /* likewise: enum storage_weaken */
 };
 
 enum storage_log { STORAGE_RAFT, STORAGE_LOCAL };
 
 /* Makes or opens the directory, takes its lock, raises the start counter, and opens the logs that
  * it has. ERR_STATE: another process holds the lock. ERR_UNSUPPORTED: a newer format. ERR_CORRUPT:
- * hard state or control file lost, or the recovery mode refuses the local WAL. */
+ * hard state or control file lost, or the recovery mode refuses the local WAL. A standalone node's
+ * directory is unchanged after that refusal. */
 MUST_CHECK enum err_code storage_open(const struct storage_options *options, struct storage **out,
                                       struct err *e);
 /* With 'clean', the logs are marked and synced, and the control file records a clean shutdown. */
@@ -99,6 +111,8 @@ struct storage_tail storage_tail(const struct storage *s);
 enum { STORAGE_CONTRADICTION_WHY_SIZE = 200, STORAGE_CONTRADICTION_SIZE = 560 };
 /* The text of DIR/contradiction; "": there was none. */
 const char *storage_contradiction(const struct storage *s);
+/* The text of DIR/loss, from this start or an earlier one; "": there was none. */
+const char *storage_loss(const struct storage *s);
 
 /* --- called from a single thread other than LANE_LOG --- */
 
@@ -202,7 +216,7 @@ MUST_CHECK enum err_code storage_give_up_identity(struct storage *s, struct err 
  * A12). It also writes DIR/contradiction. The next open moves logs and checkpoints to
  * DIR/lost/contradicted-N, which is a complete data directory for salvage. */
 MUST_CHECK enum err_code storage_give_up_history(struct storage *s, const char *why, struct err *e);
-/* Removes DIR/contradiction, if it exists. */
+/* Removes DIR/contradiction and DIR/loss, if they exist. */
 MUST_CHECK enum err_code storage_acknowledge(struct storage *s, struct err *e);
 
 /* Moves DIR/name to DIR/lost/ under a name that was not used yet, durably. */

@@ -53,24 +53,36 @@ static uint64_t size_of(const struct storage *s, const struct wal_extent *extent
     return empty ? 0 : (extent->segment_last - extent->segment_first + 1) * storage_segment_size(s);
 }
 
-/* The callback for wal_options.progress. */
-static void note_progress(void *context, uint64_t lsn, uint64_t bytes_done, uint64_t bytes_left)
+static void put_progress(struct storage *s, bool raft, uint64_t lsn, uint64_t bytes_done,
+                         uint64_t bytes_left)
 {
-    struct storage *s = context;
     struct storage_progress *p = s->progress;
     if (p == NULL) {
-        return; /* the log is being created, not recovered */
+        return; /* the log is being created, or was already read by the check */
     }
-    bool raft = s->opening == STORAGE_RAFT; /* the Raft log is opened first */
-    uint64_t before = raft ? 0 : size_of(s, &hard_state_get(s->hard)->raft_extent);
-    uint64_t after = raft ? size_of(s, &control_get(s->control)->local_extent) : 0;
     if (p->began_us == 0) {
         p->began_us = io_monotonic_us(s->io);
     }
     p->raft = raft;
     p->lsn = lsn;
-    p->bytes_done = before + bytes_done;
-    p->bytes_left = bytes_left + after;
+    p->bytes_done = bytes_done;
+    p->bytes_left = bytes_left;
+}
+
+/* The callbacks for wal_options.progress. */
+static void note_progress(void *context, uint64_t lsn, uint64_t bytes_done, uint64_t bytes_left)
+{
+    struct storage *s = context;
+    bool raft = s->opening == STORAGE_RAFT; /* the Raft log is opened first */
+    uint64_t before = raft ? 0 : size_of(s, &hard_state_get(s->hard)->raft_extent);
+    uint64_t after = raft ? size_of(s, &control_get(s->control)->local_extent) : 0;
+    put_progress(s, raft, lsn, before + bytes_done, bytes_left + after);
+}
+
+static void note_check_progress(void *context, uint64_t lsn, uint64_t bytes_done,
+                                uint64_t bytes_left)
+{
+    put_progress(context, false, lsn, bytes_done, bytes_left);
 }
 
 /* --- logs --- */
@@ -89,13 +101,33 @@ static unsigned segments_min(const struct storage *s)
  * (safety-rules.md D2), and replaying the Raft log rewrites it from the first loss on. Corrupt
  * records are never skipped there: the WAL is append-only, so a gap before kept records could not
  * be filled. */
-static enum wal_recovery_mode recovery_mode_of(const struct storage *s)
+static enum wal_recovery_mode recovery_mode_of(const struct storage *s,
+                                               const struct control *control)
 {
-    const struct control *control = control_get(s->control);
     enum wal_recovery_mode mode =
         s->recovery_mode >= 0 ? (enum wal_recovery_mode)s->recovery_mode : control->recovery_mode;
     bool copy = control_log(control) == CONTROL_LOG_RAFT;
     return copy && mode == WAL_SKIP_ANY_CORRUPTED_RECORDS ? WAL_POINT_IN_TIME_RECOVERY : mode;
+}
+
+/* Whether the local WAL has the only copy of its records, and no operator has chosen a recovery
+ * mode (safety-rules.md A14). */
+static bool keeps_synced(const struct storage *s, const struct control *control)
+{
+    bool is_chosen = s->recovery_mode >= 0 || control->is_point_in_time_chosen ||
+                     control->recovery_mode != WAL_POINT_IN_TIME_RECOVERY;
+    return control_log(control) == CONTROL_LOG_LOCAL && !is_chosen &&
+           !storage_skips_rule(s, STORAGE_WEAKEN_SYNCED);
+}
+
+/* The callback for wal_options.loss_accepted. */
+static enum err_code note_loss(void *context, const struct wal_report *report, struct err *e)
+{
+    struct storage *s = context;
+    bool is_copy = control_log(control_get(s->control)) == CONTROL_LOG_RAFT;
+    return is_copy || storage_skips_rule(s, STORAGE_WEAKEN_LOSS_REPORT)
+               ? ERR_OK
+               : storage_mark_loss(s, report, e);
 }
 
 /* Returns the local WAL's extent as if it were truncated at the checkpoint. A crash may come
@@ -129,17 +161,12 @@ static bool open_uncut(struct storage *s, const struct wal_options *options, enu
     return *code != ERR_CORRUPT;
 }
 
-static enum err_code open_log(struct storage *s, enum storage_log which, bool fresh, struct err *e)
+/* The result borrows 'dir'. */
+static struct wal_options options_of(struct storage *s, enum storage_log which, const char *dir,
+                                     const struct hard_state *hard, const struct control *control)
 {
-    const struct control *control = control_get(s->control);
-    const struct hard_state *hard = hard_state_get(s->hard);
-    char dir[IO_PATH_MAX];
-    enum err_code code = io_join(dir, s->dir, log_names[which], e);
-    if (code != ERR_OK) {
-        return code;
-    }
     bool raft = which == STORAGE_RAFT;
-    struct wal_options options = {
+    return (struct wal_options){
         .io = s->io,
         .log = s->log,
         .dir = dir,
@@ -148,9 +175,9 @@ static enum err_code open_log(struct storage *s, enum storage_log which, bool fr
         .directory_id = hard->directory_id,
         .timeline = control->timeline,
         .segment_size = control->segment_size,
-        .recovery_mode = recovery_mode_of(s),
+        .recovery_mode = recovery_mode_of(s, control),
+        .keeps_synced = !raft && keeps_synced(s, control),
         .copy = !raft && control_log(control) == CONTROL_LOG_RAFT,
-        .fresh = fresh,
         .extent = raft ? hard->raft_extent : local_extent(control),
         .position = s->logs[which].position,
         .sync_method = s->log_settings.sync_method[which],
@@ -159,11 +186,24 @@ static enum err_code open_log(struct storage *s, enum storage_log which, bool fr
         .watched = true,
         .extent_changed = raft ? raft_extent_changed : local_extent_changed,
         .progress = note_progress,
+        .loss_accepted = note_loss,
         .context = s,
     };
+}
+
+static enum err_code open_log(struct storage *s, enum storage_log which, bool fresh, struct err *e)
+{
+    char dir[IO_PATH_MAX];
+    enum err_code code = io_join(dir, s->dir, log_names[which], e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    struct wal_options options =
+        options_of(s, which, dir, hard_state_get(s->hard), control_get(s->control));
+    options.fresh = fresh;
     struct log_state *l = &s->logs[which];
     s->opening = which;
-    if (raft || !open_uncut(s, &options, &code, e)) {
+    if (which == STORAGE_RAFT || !open_uncut(s, &options, &code, e)) {
         code = wal_open(&options, &l->wal, &l->report, e);
     }
     return code == ERR_OK ? ERR_OK : err_wrap(e, "log %s", dir);
@@ -172,6 +212,25 @@ static enum err_code open_log(struct storage *s, enum storage_log which, bool fr
 static bool is_zero_extent(const struct wal_extent *extent)
 {
     return extent->segment_last == 0 && extent->segment_first == 0;
+}
+
+/* The check is the pass that waits for the disk, so it reports the progress of the whole open. */
+enum err_code storage_check_local_log(struct storage *s, const struct hard_state *hard,
+                                      const struct control *control, struct err *e)
+{
+    CHECK(control_log(control) == CONTROL_LOG_LOCAL);
+    char dir[IO_PATH_MAX];
+    enum err_code code = io_join(dir, s->dir, log_names[STORAGE_LOCAL], e);
+    if (code != ERR_OK || is_zero_extent(&control->local_extent)) {
+        return code;
+    }
+    struct wal_options options = options_of(s, STORAGE_LOCAL, dir, hard, control);
+    options.log = NULL; /* the open logs the findings */
+    options.progress = note_check_progress;
+    uint64_t lsn = wal_position_record_read(s->io, s->dir, WAL_LOCAL, hard->directory_id).end.lsn;
+    code = wal_check(&options, lsn, e);
+    s->progress = NULL;
+    return code;
 }
 
 enum err_code storage_open_logs(struct storage *s, struct err *e)

@@ -229,6 +229,9 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
         code = storage_follow_succession(s, o, e);
     }
     if (code == ERR_OK) {
+        code = storage_check_start(s, o, e);
+    }
+    if (code == ERR_OK) {
         code = storage_make_dirs(s, e);
     }
     if (code == ERR_OK) {
@@ -245,7 +248,7 @@ static enum err_code open_all(struct storage *s, const struct storage_options *o
         code = storage_open_positions(s, e);
     }
     if (code == ERR_OK) {
-        code = storage_read_contradiction(s, e);
+        code = storage_read_markers(s, e);
     }
     if (code == ERR_OK) {
         code = storage_open_logs(s, e);
@@ -264,6 +267,7 @@ enum err_code storage_open(const struct storage_options *options, struct storage
     s->log = options->log;
     s->recovery_mode = options->recovery_mode;
     s->progress = options->progress;
+    s->weaken = options->weaken;
     s->log_settings.buffer_size = STORAGE_BUFFER_SIZE;
     s->log_settings.size_min = STORAGE_SIZE_MIN;
     (void)snprintf(s->dir, sizeof s->dir, "%s", options->dir);

@@ -4,6 +4,7 @@
  * A directory gives up its id in two steps. First its hard state names the id as removed. Then the
  * files are moved and the hard state gets a new id. The next open repeats the second step if a
  * crash has interrupted it. */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -16,6 +17,7 @@ enum { SET_ASIDE_MAX = 10000 };
  * the checkpoints, are collected in it first. */
 static const char staging_name[] = "contradicted";
 static const char marker_name[] = "contradiction";
+static const char loss_name[] = "loss";
 
 /* Sets 'dst' to "lost/NAME-N" with the lowest unused N. */
 static enum err_code find_free_name(struct storage *s, const char *name, char dst[IO_NAME_MAX],
@@ -182,33 +184,59 @@ enum err_code storage_give_up_history(struct storage *s, const char *why, struct
     return code == ERR_OK ? mark_removed(s, e) : code;
 }
 
-enum err_code storage_read_contradiction(struct storage *s, struct err *e)
+/* --- the reports that wait for an operator's acknowledgement --- */
+
+enum err_code storage_mark_loss(struct storage *s, const struct wal_report *report, struct err *e)
+{
+    char text[STORAGE_CONTRADICTION_SIZE];
+    (void)snprintf(s->loss, sizeof s->loss,
+                   "acknowledged writes may be missing: a start has lost log records after entry "
+                   "%" PRIu64 ", and dropped %" PRIu64 " intact later ones; 'tidemark node "
+                   "acknowledge' on this node clears this report",
+                   report->index_kept, report->records_dropped);
+    (void)snprintf(text, sizeof text, "%.*s\n", (int)sizeof text - 2, s->loss);
+    return io_replace_file(s->io, s->dir, loss_name, bytes_str(text), e);
+}
+
+/* A marker counts even if its text cannot be read. 'dst' then gets 'fallback'. */
+static enum err_code read_marker(struct storage *s, const char *name, const char *fallback,
+                                 char dst[STORAGE_CONTRADICTION_SIZE], struct err *e)
 {
     char path[IO_PATH_MAX];
     struct buf text = {0};
     bool exists = false;
-    enum err_code code = io_join(path, s->dir, marker_name, e);
+    enum err_code code = io_join(path, s->dir, name, e);
     if (code == ERR_OK) {
         code = io_exists(s->io, path, &exists, e);
     }
     if (code != ERR_OK || !exists) {
         return code;
     }
-    bool read = io_read_file(s->io, path, sizeof s->contradiction, &text, NULL) == ERR_OK;
+    bool read = io_read_file(s->io, path, STORAGE_CONTRADICTION_SIZE, &text, NULL) == ERR_OK;
     size_t size = 0; /* length of the printable prefix of the file */
     while (read && size < text.size && text.data[size] >= ' ' && text.data[size] <= '~') {
         size++;
     }
     if (size == 0) {
-        (void)snprintf(s->contradiction, sizeof s->contradiction,
-                       "the cluster has contradicted this node's history: see lost/ in its data "
-                       "directory, then run 'tidemark node acknowledge'");
+        (void)snprintf(dst, STORAGE_CONTRADICTION_SIZE,
+                       "%s in its data directory, then run 'tidemark node acknowledge'", fallback);
     } else {
-        (void)snprintf(s->contradiction, sizeof s->contradiction, "%.*s", (int)size,
-                       (const char *)text.data);
+        (void)snprintf(dst, STORAGE_CONTRADICTION_SIZE, "%.*s", (int)size, (const char *)text.data);
     }
     buf_deinit(&text);
     return ERR_OK;
+}
+
+enum err_code storage_read_markers(struct storage *s, struct err *e)
+{
+    enum err_code code =
+        read_marker(s, marker_name, "the cluster has contradicted this node's history: see lost/",
+                    s->contradiction, e);
+    if (code != ERR_OK) {
+        return code;
+    }
+    return read_marker(s, loss_name, "a start of this node has lost log records: see wal/lost/",
+                       s->loss, e);
 }
 
 const char *storage_contradiction(const struct storage *s)
@@ -216,10 +244,15 @@ const char *storage_contradiction(const struct storage *s)
     return s->contradiction;
 }
 
-enum err_code storage_acknowledge(struct storage *s, struct err *e)
+const char *storage_loss(const struct storage *s)
+{
+    return s->loss;
+}
+
+static enum err_code remove_marker(struct storage *s, const char *name, struct err *e)
 {
     char path[IO_PATH_MAX];
-    enum err_code code = io_join(path, s->dir, marker_name, e);
+    enum err_code code = io_join(path, s->dir, name, e);
     if (code == ERR_OK) {
         code = io_unlink(s->io, path, e);
     }
@@ -227,4 +260,10 @@ enum err_code storage_acknowledge(struct storage *s, struct err *e)
         return ERR_OK;
     }
     return code == ERR_OK ? io_sync_dir(s->io, s->dir, e) : code;
+}
+
+enum err_code storage_acknowledge(struct storage *s, struct err *e)
+{
+    enum err_code code = remove_marker(s, marker_name, e);
+    return code == ERR_OK ? remove_marker(s, loss_name, e) : code;
 }

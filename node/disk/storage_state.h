@@ -32,8 +32,10 @@ struct storage {
     bool was_clean;
     struct storage_tail tail;                       /* as found by storage_open() */
     char contradiction[STORAGE_CONTRADICTION_SIZE]; /* the text of DIR/contradiction at startup */
+    char loss[STORAGE_CONTRADICTION_SIZE];          /* likewise, of DIR/loss */
     struct succession succession;                   /* as storage_open() has left it */
     unsigned succession_weaken;
+    unsigned weaken; /* enum storage_weaken */
     uint64_t analysis_ms;
     enum storage_log opening;          /* the log that is being opened */
     struct storage_progress *progress; /* receives the progress of opening; may be NULL */
@@ -47,8 +49,24 @@ struct storage {
  * succeeded. */
 MUST_CHECK enum err_code storage_refuse_failed(const struct storage *s, struct err *e);
 
+static inline bool storage_skips_rule(const struct storage *s, enum storage_weaken rule)
+{
+    return SUCCESSION_CAN_WEAKEN != 0 && (s->weaken & (unsigned)rule) != 0;
+}
+
+/* --- storage_check.c --- */
+
+/* Refuses a start before it has written anything (rule A14), or if --wal-level promises more than the
+ * directory does. */
+MUST_CHECK enum err_code storage_check_start(struct storage *s, const struct storage_options *o,
+                                             struct err *e);
+
 /* --- storage_logs.c --- */
 
+/* Fails if the local WAL of a standalone node will not open. It writes nothing, and needs none of
+ * the directory's files to be open. */
+MUST_CHECK enum err_code storage_check_local_log(struct storage *s, const struct hard_state *hard,
+                                                 const struct control *control, struct err *e);
 /* Opens the existing logs. A log exists once its segment range is durably recorded. */
 MUST_CHECK enum err_code storage_open_logs(struct storage *s, struct err *e);
 
@@ -72,8 +90,11 @@ MUST_CHECK enum err_code storage_follow_succession(struct storage *s,
 
 bool storage_has_given_up(const struct hard_state *h);
 MUST_CHECK enum err_code storage_finish_giving_up(struct storage *s, struct err *e);
-/* Fills s->contradiction from the marker file, if there is one. */
-MUST_CHECK enum err_code storage_read_contradiction(struct storage *s, struct err *e);
+/* Fills s->contradiction and s->loss from their marker files, if those exist. */
+MUST_CHECK enum err_code storage_read_markers(struct storage *s, struct err *e);
+/* Writes DIR/loss durably, and fills s->loss. */
+MUST_CHECK enum err_code storage_mark_loss(struct storage *s, const struct wal_report *report,
+                                           struct err *e);
 
 /* With o->filling, creates the marker file of an unfinished restore or salvage. Otherwise fails if
  * that file exists. */

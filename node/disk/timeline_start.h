@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The entries that turn the state of an old cluster into that of a new one, in a restore or a
- * salvage: WAL level 1 or 2, no archive, no slots, no leases, maybe no tiering, and a checkpoint.
+ * salvage: WAL level 1, no archive, no slots, no leases, maybe no tiering, and a checkpoint.
  *
  * These entries are in no log and no archive. A restore that follows the timeline applies them
  * again. They are therefore part of the archive's format, and must depend only on the state
- * and the timeline's origin. */
+ * and the timeline's origin. The value of the level is exempt: restores of releases up to 0.6.0 set
+ * 2, but no later entry has another effect for that, and the restore that follows sets it again. */
 #ifndef TIDEMARK_NODE_DISK_TIMELINE_START_H
 #define TIDEMARK_NODE_DISK_TIMELINE_START_H
 
@@ -12,7 +13,7 @@
 #include "tsdb/tsdb.h"
 
 struct timeline_options {
-    bool is_synced;          /* WAL level 1. Only for a salvage, which no restore follows. */
+    bool is_synced;          /* WAL level 1; false only if a test disables rule S8 */
     bool merge_goes_on;      /* leaves a running compaction to the new node */
     struct bytes tier_steps; /* from salvage_cold.h */
 };

@@ -49,6 +49,7 @@ static void work_opening(void *context)
         .segment_size = c->wal_segment_size,
         .segment_size_given = c->wal_segment_size_given,
         .recovery_mode = c->recovery_mode_given ? (int)c->recovery_mode : -1,
+        .wal_level = c->wal_level_given ? &c->wal_level : NULL,
         .progress = &o->progress,
         .cold_place = &place,
     };
@@ -114,6 +115,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .peers = peers,
         .peer_count = c->peers.count,
         .wal_level = c->wal_level,
+        .is_wal_level_default = !c->wal_level_given,
         .recovery_grace_ms = c->recovery_grace_ms,
         .disk_timeout_ms = c->disk_timeout_ms,
         .cluster_version_new =

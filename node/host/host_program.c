@@ -345,6 +345,12 @@ static int salvage(const struct host_program *program, const struct config *conf
     if (display.line_open) {
         (void)fputc('\n', stderr);
     }
+    if (code == ERR_OK && !archive.is_trial && config->wal_level != WAL_LEVEL_SYNC) {
+        buf_printf(&text,
+                   "note: --wal-level %s has no effect, and the new node is at level sync; set "
+                   "ts.wal.wal_level when it runs\n",
+                   wal_level_names[config->wal_level]);
+    }
     int status = print_and_free(&text);
     if (code != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: %s: %s\n", program->argv[1], e.text);

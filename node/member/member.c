@@ -252,6 +252,7 @@ static void copy_options(struct member *m, const struct member_options *o)
         m->options.peers[i] = mem_strdup(o->peers[i]);
     }
     m->options.wal_level = o->wal_level;
+    m->options.is_wal_level_default = o->is_wal_level_default;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.pages_all_keys = o->pages_all_keys;
     m->options.audits_state = o->audits_state;
@@ -300,6 +301,9 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     if (member_contradiction_text(m)[0] != '\0') {
         log_error(m->log, "node", "history-contradicted", "reason=\"%s\"",
                   member_contradiction_text(m));
+    }
+    if (member_loss_text(m)[0] != '\0') {
+        log_error(m->log, "node", "writes-lost", "reason=\"%s\"", member_loss_text(m));
     }
     open_state(m);
     return m;

@@ -71,8 +71,9 @@ struct member_options {
     const char *client_address;
     /* The sorted peer addresses of all initial members, including our own. */
     const char *const *peers;
-    size_t peer_count;  /* 0: a standalone node */
-    unsigned wal_level; /* the initial WAL level of a new standalone node: 0..3 */
+    size_t peer_count;         /* 0: a standalone node */
+    unsigned wal_level;        /* the initial WAL level of a new standalone node: 0..3 */
+    bool is_wal_level_default; /* no option names that level, which is therefore sync */
     /* Exactly this many entries are kept below a checkpoint for slow followers. 0: 1,024, and more
      * as far as max_slot_wal_keep_size allows. */
     uint64_t log_keep;
@@ -322,6 +323,7 @@ struct member_status {
     /* The cluster has contradicted this node's history, and no operator has acknowledged it; see
      * 'message'. */
     bool contradicted;
+    bool has_loss;     /* likewise for a start that has dropped log records (rule A14) */
     bool fenced;       /* a recovery has replaced this node's cluster (rule S10) */
     bool in_doubt;     /* the end of the Raft log may be lost (rule A11) */
     char message[720]; /* for the operator; "" when all is well */

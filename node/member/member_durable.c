@@ -252,10 +252,11 @@ void member_forget_checkpoint(struct member *m)
     m->durable->control.checkpoint_term = 0;
 }
 
-void member_set_startup_settings(struct member *m, enum wal_level level,
-                                 enum wal_recovery_mode mode)
+bool member_set_startup_settings(struct member *m, enum wal_level level, int64_t mode)
 {
     CHECK(level <= WAL_LEVEL_BYRL);
-    m->durable->control.wal_level = level;
-    m->durable->control.recovery_mode = mode;
+    struct control *control = &m->durable->control;
+    bool changes = control->wal_level != level;
+    control->wal_level = level;
+    return control_set_recovery_mode(control, mode, m->upgrade.version) || changes;
 }

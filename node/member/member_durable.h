@@ -95,8 +95,7 @@ void member_set_checkpoint(struct member *m, const struct durable_checkpoint *ch
 /* Resets the recorded checkpoint, because it is lost. */
 void member_forget_checkpoint(struct member *m);
 /* Records the settings that startup needs before it can read the replicated state (safety-rules.md
- * D3). */
-void member_set_startup_settings(struct member *m, enum wal_level level,
-                                 enum wal_recovery_mode mode);
+ * D3). 'mode' is the value of ts.wal.recovery_mode. Returns whether anything has changed. */
+bool member_set_startup_settings(struct member *m, enum wal_level level, int64_t mode);
 
 #endif

@@ -77,6 +77,7 @@ struct member_config {
     char **peers; /* addresses of the initial members, sorted; owned */
     size_t peer_count;
     unsigned wal_level; /* the initial WAL level of a new data directory */
+    bool is_wal_level_default;
     uint32_t cluster_version_new;
     uint32_t cluster_version_max;
     uint64_t log_keep;

@@ -6,6 +6,7 @@
 
 #include "node/member/member_internal.h"
 #include "tsdb/settings/settings.h"
+#include "tsdb/state/archive_state.h"
 
 /* A user who sets only a rate asks for continuous scrubbing at that rate. */
 static uint64_t scrub_period_ms(const struct settings *values)
@@ -66,8 +67,7 @@ static void change_setting(struct member *m, const struct setting_change *c, uin
 {
     struct settings *next = NULL;
     struct err e;
-    if (settings_change(m->settings.values, c->name, c->reset ? NULL : &c->value, index, &next,
-                        &e) != ERR_OK) {
+    if (settings_apply(m->settings.values, c, m->upgrade.version, index, &next, &e) != ERR_OK) {
         log_warn(m->log, "node", "setting-ignored", "name=%.*s reason=\"%s\"", (int)c->name.size,
                  (const char *)c->name.data, e.text);
         return;
@@ -92,10 +92,8 @@ static void mirror_settings(struct member *m)
     bool unfinished = m->state == MEMBER_STANDALONE && m->settings.wal_level == WAL_LEVEL_BYRL;
     enum wal_level level =
         unfinished ? member_control(m)->wal_level : (enum wal_level)m->settings.wal_level;
-    enum wal_recovery_mode mode =
-        (enum wal_recovery_mode)settings_value(m->settings.values, SETTING_KEY_RECOVERY_MODE);
-    if (member_control(m)->wal_level != level || member_control(m)->recovery_mode != mode) {
-        member_set_startup_settings(m, level, mode);
+    int64_t mode = settings_value(m->settings.values, SETTING_KEY_RECOVERY_MODE);
+    if (member_set_startup_settings(m, level, mode)) {
         member_put_control(m);
     }
 }
@@ -123,6 +121,24 @@ void member_apply_setting(struct member *m, const struct command *command, uint6
         member_schedule_now(m);
     }
     member_settings_applied(m);
+}
+
+void member_upgrade_settings(struct member *m, uint64_t index)
+{
+    struct settings *next =
+        settings_upgrade_to_7(m->settings.values, archive_state_restore_index(m->db), index);
+    settings_unref(m->settings.values);
+    m->settings.values = next;
+    follow_settings(m);
+    /* A cluster's level is chosen, or is about to be set to 3. */
+    if (m->state == MEMBER_STANDALONE) {
+        member_settings_applied(m);
+    }
+}
+
+bool member_is_level_chosen(const struct member *m)
+{
+    return settings_is_level_chosen(m->settings.values, archive_state_restore_index(m->db));
 }
 
 bool member_fsync_is_off(const struct member *m)
@@ -174,8 +190,7 @@ enum err_code member_settings_allow(const struct member *m, const struct command
     struct settings *next = NULL;
     if (command->kind != COMMAND_SET_SETTING ||
         settings_read_change(command->body, &c, NULL) != ERR_OK ||
-        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
-            ERR_OK) {
+        settings_apply(m->settings.values, &c, m->upgrade.version, 0, &next, NULL) != ERR_OK) {
         return ERR_OK; /* applying the command will reject an invalid change */
     }
     enum err_code code = check_change(m, c.key, next, e);

@@ -47,5 +47,9 @@ MUST_CHECK enum err_code member_settings_allow(const struct member *m,
 bool member_fsync_is_off(const struct member *m);
 /* Updates the member's copy of the settings after a SET_SETTING command was applied. */
 void member_apply_setting(struct member *m, const struct command *command, uint64_t index);
+/* Likewise, after the entry at 'index' has raised the cluster version to 7. */
+void member_upgrade_settings(struct member *m, uint64_t index);
+/* Whether a user has set the WAL level, so that it stays when the cluster version rises. */
+bool member_is_level_chosen(const struct member *m);
 
 #endif

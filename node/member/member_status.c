@@ -219,6 +219,7 @@ void member_status_poll(const struct member *m, struct member_status *s)
     s->formed = m->formed;
     s->healthy = is_healthy(m);
     s->stalled = member_raft_is_stalled(m) || member_waits_for_store(m);
+    s->has_loss = member_loss_text(m)[0] != '\0';
     s->contradicted = member_contradiction_text(m)[0] != '\0';
     s->fenced = member_is_fenced(m);
     s->in_doubt = m->doubt.protocol != NULL;
@@ -258,8 +259,9 @@ struct member_status member_status(const struct member *m)
     memcpy(s.raft_retained_by, m->checkpointer.truncation.retained_by, sizeof s.raft_retained_by);
     char other[sizeof s.message];
     put_message(m, other, sizeof other);
-    (void)snprintf(s.message, sizeof s.message, "%s%s%s", member_contradiction_text(m),
-                   s.contradicted && other[0] != '\0' ? "; " : "", other);
+    const char *report = s.contradicted ? member_contradiction_text(m) : member_loss_text(m);
+    (void)snprintf(s.message, sizeof s.message, "%s%s%s", report,
+                   report[0] != '\0' && other[0] != '\0' ? "; " : "", other);
     return s;
 }
 

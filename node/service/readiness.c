@@ -43,7 +43,7 @@ bool readiness_is_healthy(const struct member_status *s, bool draining)
 {
     struct readiness r;
     readiness_judge(s, draining, &r);
-    return r.ready && !s->disk_full && !s->contradicted && !s->sickness.is_slow &&
+    return r.ready && !s->disk_full && !s->contradicted && !s->has_loss && !s->sickness.is_slow &&
            !s->sickness.is_stalled;
 }
 

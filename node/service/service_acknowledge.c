@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The Admin method Acknowledge, which clears this node's report that the cluster has contradicted
- * its committed history. */
+ * its committed history, or that a start has lost writes. */
 #include "node/service/service_internal.h"
 
 struct acknowledge_call {
@@ -25,7 +25,7 @@ static void done_acknowledge(struct member_request *r, const struct member_reply
     Tidemark__V1__AcknowledgeResponse response;
     tidemark__v1__acknowledge_response__init(&response);
     response.node = a->before.name;
-    response.cleared = a->before.contradicted;
+    response.cleared = a->before.contradicted || a->before.has_loss;
     call_reply_message(&a->call, &response.base);
 }
 

@@ -54,7 +54,7 @@ static void put_table(struct buf *out, const struct metric *table, size_t count,
 
 struct node_values {
     uint64_t rows_expired, rows_future, tags_dropped;
-    uint64_t healthy, has_leader, draining, stalled, contradiction, fenced;
+    uint64_t healthy, has_leader, draining, stalled, contradiction, writes_lost, fenced;
     uint64_t lagging, disk_stalled, handovers;
     uint64_t read_replica, voters_unreachable, read_replicas_unreachable;
     uint64_t clock_held_us, clock_behind_us, clock_skew_us;
@@ -99,6 +99,10 @@ static const struct metric node_metrics[] = {
      "1: the cluster's log differed from entries that this node had committed. 'tidemark node "
      "acknowledge' resets it.",
      OF(contradiction), false},
+    {"tidemark_writes_lost", METRICS_GAUGE,
+     "1: a start of this node has dropped log records that no other node has. 'tidemark node "
+     "acknowledge' resets it.",
+     OF(writes_lost), false},
     {"tidemark_fenced", METRICS_GAUGE, "1: a recovery has replaced this node's cluster.",
      OF(fenced), false},
     {"tidemark_clock_held_seconds", METRICS_GAUGE,
@@ -201,6 +205,7 @@ static void put_node(struct buf *out, const struct figures *f, const struct memb
         .disk_stalled = s->sickness.is_stalled,
         .handovers = s->sickness.handover_count,
         .contradiction = s->contradicted,
+        .writes_lost = s->has_loss,
         .fenced = s->fenced,
         .clock_held_us = s->clock.held_ms * 1000,
         .clock_behind_us = s->clock.future_ms * 1000,

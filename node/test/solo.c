@@ -136,7 +136,8 @@ bool solo_try_start(struct solo *s, struct err *e)
         .dir = "/data",
         .name = "n1",
         .segment_size = s->options.segment_size == 0 ? 64 * 1024 : s->options.segment_size,
-        .recovery_mode = -1,
+        .recovery_mode = s->options.has_recovery_mode ? (int)s->options.recovery_mode : -1,
+        .weaken = s->options.weaken_storage,
     };
     if (storage_open(&storage, &s->storage, e) != ERR_OK) {
         return false;
@@ -152,6 +153,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .peers = peers,
         .peer_count = s->options.peer_count,
         .wal_level = s->options.wal_level,
+        .is_wal_level_default = s->options.is_wal_level_default,
         .cluster_version_new = s->options.cluster_version_new,
         .seed = 1,
         .part_size = s->options.part_size,
@@ -391,7 +393,11 @@ enum err_code solo_set(struct solo *s, const char *name, const char *value)
 {
     struct buf body = {0};
     wire_put_str(&body, 1, name);
-    wire_put_str(&body, 2, value);
+    if (value != NULL) {
+        wire_put_str(&body, 2, value);
+    } else {
+        wire_put_uint(&body, 3, 1);
+    }
     enum err_code code = solo_propose(s, COMMAND_SET_SETTING, buf_bytes(&body));
     buf_deinit(&body);
     return code;

@@ -13,6 +13,10 @@ enum { SOLO_ROWS_MAX = 32 }; /* of one write */
 
 struct solo_options {
     unsigned wal_level;
+    bool is_wal_level_default; /* as if no option had named it */
+    bool has_recovery_mode;    /* as if an option had named the next field */
+    enum wal_recovery_mode recovery_mode;
+    unsigned weaken_storage;      /* enum storage_weaken */
     uint32_t cluster_version_new; /* 0: version 1 */
     size_t peer_count;            /* 0: alone */
     size_t part_size;             /* of a piece of a large write; 0: as in production */
@@ -95,7 +99,7 @@ void solo_add_standby(struct solo *s);
 
 /* A command, run until it is answered (or nothing happens any more). */
 enum err_code solo_propose(struct solo *s, enum command_kind kind, struct bytes body);
-enum err_code solo_set(struct solo *s, const char *name, const char *value);
+enum err_code solo_set(struct solo *s, const char *name, const char *value); /* NULL: reset */
 enum err_code solo_make_table(struct solo *s); /* t.kv: ts, v int64; tag key */
 enum err_code solo_make_table_in(struct solo *s, const char *database); /* the same, not in t */
 /* The two steps of solo_make_table_in(). */

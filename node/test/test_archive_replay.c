@@ -162,7 +162,7 @@ TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
     struct solo s;
     struct solo_ask ask;
     struct err e;
-    solo_open_archiving(&s, 2);
+    solo_open_archiving(&s, 1);
     solo_break_archive(&s); /* files of version 2 are still waiting at version 3 */
     EXPECT_OK(solo_write(&s, 2));
     solo_point(&s, "p");

@@ -84,7 +84,7 @@ TEST(config, started_bare_it_is_a_node_alone)
     EXPECT_STR(f->config.listen_peer, "127.0.0.1:7071");
     EXPECT_STR(f->config.advertise_peer, "127.0.0.1:7071");
     EXPECT_UINT(f->config.wal_segment_size, 16 * LIMIT_MIB);
-    EXPECT_INT(f->config.wal_level, WAL_LEVEL_FLUSH);
+    EXPECT_INT(f->config.wal_level, WAL_LEVEL_SYNC);
     EXPECT(!f->config.recovery_mode_given);
     EXPECT_UINT(f->config.message_size_max, LIMIT_MESSAGE_SIZE_MAX);
     EXPECT_UINT(f->config.drain_limit_ms, 30000);
@@ -123,7 +123,7 @@ static const struct sample samples[] = {
     {"thanos-database", {"a", "b", "c"}, false},
     {"thanos-labels", {"a=1", "b=2,a=1", "c=3"}, false},
     {"wal-segment-size", {"4MiB", "8MiB", "32MiB"}, false},
-    {"wal-level", {"off", "sync", "byrl"}, false},
+    {"wal-level", {"off", "flush", "byrl"}, false},
     {"recovery-mode",
      {"absolute_consistency", "skip_any_corrupted_records", "tolerate_corrupted_tail_records"},
      false},
@@ -676,7 +676,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "listen-client = 127.0.0.1:7070    # default\n"
                "memory =                          # default (that of the machine or cgroup)\n"
                "memory-percent = 100              # default\n"
-               "wal-level = flush                 # default\n"
+               "wal-level = sync                  # default\n"
                "name = n1                         # default (from advertise-peer)\n"
                "peers = n1:1,n2:1                 # flag --peers\n"
                "listen-peer = 127.0.0.1:7071      # default\n"

@@ -179,7 +179,7 @@ TEST(control, impossible_values_are_refused)
     expect_corrupt(SEGMENT, 1, "segments of 4194305 bytes");
     expect_corrupt(LEVEL, 4, "WAL level 4");
     expect_corrupt(MODE, 4, "recovery mode 4");
-    expect_corrupt(FLAGS, 2, "flags 2");
+    expect_corrupt(FLAGS, 4, "flags 4");
     expect_corrupt(CHECKPOINT_TERM, 0, "checkpoint at index 77, term 0");
     expect_corrupt(ERAS, CONTROL_ERAS_MAX + 1, "invalid number of eras: 65");
     expect_corrupt(ERAS + 2, 3, "era 0 is invalid: log 3");

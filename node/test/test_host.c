@@ -50,7 +50,7 @@ TEST(host, runs_a_node_that_answers_and_leaves_a_clean_directory)
     live_client_wait_ready(&c);
     Tidemark__V1__NodeStatusResponse *status = node_status(&c);
     EXPECT_INT(status->role, TIDEMARK__V1__ROLE__ROLE_STANDALONE);
-    EXPECT_UINT(status->wal_level, 2);
+    EXPECT_UINT(status->wal_level, 1);
     EXPECT_STR(status->self->name, "n1");
     EXPECT(status->healthy != 0);
     tidemark__v1__node_status_response__free_unpacked(status, NULL);

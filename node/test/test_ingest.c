@@ -142,7 +142,7 @@ TEST(ingest, grpc_takes_them_too_and_names_each_that_is_refused)
     REQUIRE(r != NULL);
     EXPECT_UINT(r->lines, 4);
     EXPECT_UINT(r->refused, 2);
-    EXPECT_INT(r->durability, TIDEMARK__V1__DURABILITY__FILE_SYSTEM);
+    EXPECT_INT(r->durability, TIDEMARK__V1__DURABILITY__DISK);
     EXPECT(r->start != 0);
     REQUIRE_UINT(r->n_refusals, 2);
     EXPECT_UINT(r->refusals[0]->line, 2);

@@ -109,9 +109,11 @@ static long rows_behind_damage(bool mirrored)
     }
     solo_crash(&s, false);
     damage_a_row(&s);
-    solo_start(&s);
-    solo_run(&s, 3000);
-    long count = solo_count(&s);
+    long count = 0;
+    if (solo_try_start(&s, NULL)) {
+        solo_run(&s, 3000);
+        count = solo_count(&s);
+    }
     solo_close(&s);
     return count;
 }
@@ -159,7 +161,9 @@ TEST(member, the_recovery_mode_is_known_before_the_log_is_read)
 static uint64_t checkpoint_after_start(bool damage)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1});
+    solo_open(&s, (struct solo_options){.wal_level = 1,
+                                        .has_recovery_mode = true,
+                                        .recovery_mode = WAL_POINT_IN_TIME_RECOVERY});
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
     solo_fill(&s, ROWS);
     solo_crash(&s, false);
@@ -183,7 +187,10 @@ static uint64_t checkpoint_after_start(bool damage)
 TEST(member, a_large_change_without_its_end_is_undone)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1, .part_size = 200});
+    solo_open(&s, (struct solo_options){.wal_level = 1,
+                                        .part_size = 200,
+                                        .has_recovery_mode = true,
+                                        .recovery_mode = WAL_POINT_IN_TIME_RECOVERY});
     solo_fill(&s, ROWS);
     EXPECT_OK(solo_write_rows(&s, 1000, SOLO_ROWS_MAX));
     EXPECT_INT(solo_count(&s), ROWS + SOLO_ROWS_MAX);

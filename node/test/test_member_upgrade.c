@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "node/disk/salvage.h"
-#include "node/test/solo.h"
+#include "node/test/solo_archive.h"
 #include "proto/cluster_version.h"
 #include "testkit/test.h"
 #include "wal/wal_inspect.h"
@@ -128,6 +128,71 @@ TEST(member_upgrade, a_finalization_survives_a_crash_at_every_disk_call)
         EXPECT(calls > 4);
         EXPECT(calls < CALLS_MAX);
     }
+}
+
+/* A node of version 6 at level flush, which no setting names. It runs with the option 'level'. */
+static void open_unnamed(struct solo *s, unsigned level)
+{
+    solo_open(s, (struct solo_options){.wal_level = WAL_LEVEL_FLUSH,
+                                       .cluster_version_new = CLUSTER_VERSION_6});
+    solo_fill(s, 1);
+    solo_crash(s, false);
+    s->options.wal_level = level;
+    s->options.is_wal_level_default = level == WAL_LEVEL_SYNC;
+    solo_start(s);
+    solo_run(s, SETTLE_MS);
+    EXPECT_UINT(member_wal_level(s->member), WAL_LEVEL_FLUSH);
+}
+
+/* Finalizes, and checks the level at once, after a replay and after a checkpoint. */
+static void expect_final_level(struct solo *s, unsigned level)
+{
+    struct solo_ask ask;
+    EXPECT_OK(finalize(s, &ask));
+    EXPECT_UINT(member_wal_level(s->member), level);
+    EXPECT_OK(solo_write(s, 100));
+    long rows = solo_count(s);
+    for (int round = 0; round < 2; round++) {
+        solo_crash(s, true);
+        solo_start(s);
+        solo_run(s, SETTLE_MS);
+        EXPECT_UINT(member_wal_level(s->member), level);
+        EXPECT_UINT(storage_control(s->storage)->wal_level, level);
+        EXPECT_INT(solo_count(s), level == WAL_LEVEL_SYNC ? rows : rows - 1);
+        solo_checkpoint(s);
+    }
+    solo_close(s);
+}
+
+TEST(member_upgrade, version_7_syncs_unless_a_setting_or_an_option_names_a_level)
+{
+    struct solo s;
+    open_unnamed(&s, WAL_LEVEL_SYNC);
+    expect_final_level(&s, WAL_LEVEL_SYNC);
+    open_unnamed(&s, WAL_LEVEL_FLUSH);
+    expect_final_level(&s, WAL_LEVEL_FLUSH);
+    open_unnamed(&s, WAL_LEVEL_SYNC);
+    EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "2"));
+    expect_final_level(&s, WAL_LEVEL_FLUSH);
+}
+
+TEST(member_upgrade, the_level_of_the_options_survives_a_power_failure_in_the_finalization)
+{
+    bool done = false;
+    for (uint64_t calls = 0; calls < CALLS_MAX && !done; calls++) {
+        struct solo s;
+        struct solo_ask ask;
+        open_unnamed(&s, WAL_LEVEL_FLUSH);
+        fake_disk_stop_after(s.disk, calls);
+        member_finalize(s.member, solo_request(&ask));
+        solo_run(&s, 0);
+        done = ask.answered && ask.reply.code == ERR_OK;
+        solo_crash(&s, true);
+        solo_start(&s);
+        solo_run(&s, SETTLE_MS);
+        expect_final_level(&s, WAL_LEVEL_FLUSH);
+    }
+    EXPECT(done);
 }
 
 TEST(member_upgrade, finalize_names_a_member_that_is_old_or_unreachable)

@@ -21,7 +21,7 @@ TEST(service, writes_a_row_and_says_where_and_how_durable)
     struct live_service f;
     live_service_open(&f);
     live_make_table(&f);
-    live_expect_durability(&f, TIDEMARK__V1__DURABILITY__FILE_SYSTEM);
+    live_expect_durability(&f, TIDEMARK__V1__DURABILITY__DISK);
     live_service_close(&f);
 }
 
@@ -233,7 +233,7 @@ TEST(service, deletes_rows_once)
     REQUIRE(r != NULL);
     EXPECT(r->index > 0);
     EXPECT_UINT(r->series, 1);
-    EXPECT_INT(r->durability, TIDEMARK__V1__DURABILITY__FILE_SYSTEM);
+    EXPECT_INT(r->durability, TIDEMARK__V1__DURABILITY__DISK);
     tidemark__v1__delete_response__free_unpacked(r, NULL);
     struct live_rows rows;
     Tidemark__V1__ScanRequest all = live_scan_of(kv);

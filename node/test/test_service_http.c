@@ -92,7 +92,7 @@ TEST(service_http, metrics_are_well_formed_and_true)
     char why[EXPOSITION_WHY_SIZE];
     open_fixture(&f);
     live_make_table(&f.live);
-    live_expect_durability(&f.live, TIDEMARK__V1__DURABILITY__FILE_SYSTEM);
+    live_expect_durability(&f.live, TIDEMARK__V1__DURABILITY__DISK);
     EXPECT_INT(ask(&f, "GET /metrics"), 200);
     EXPECT_CONTAINS(text(&f), "\r\nContent-Type: text/plain; version=0.0.4; charset=utf-8\r\n");
     const char *metrics = body(&f);

@@ -86,7 +86,7 @@ TEST(timeline_start, a_restore_needs_the_old_timeline_up_to_the_origin_of_the_ne
 TEST(timeline_start, a_node_that_has_released_its_first_entries_is_not_followed)
 {
     static const char *const settings[][2] = {
-        {"archive_mode", "off"}, {"ts.wal.wal_level", "1"}, {"archive_keep_size", "4MiB"}};
+        {"archive_mode", "off"}, {"ts.wal.wal_level", "2"}, {"archive_keep_size", "4MiB"}};
     for (size_t i = 0; i < sizeof settings / sizeof settings[0]; i++) {
         struct solo s;
         struct err e;

@@ -19,7 +19,7 @@
 /* What the release answered to StateHash after its last entry. */
 #define STATE_HASH "e531ef661b992b8725e085cec9308bb3"
 
-enum { CHECKPOINT_INDEX = 19, LAST_INDEX = 32, CHECKPOINT_FILES = 5, CONTROL_MAGIC = 0x54434d54 };
+enum { CHECKPOINT_INDEX = 19, LAST_INDEX = 32, CHECKPOINT_FILES = 5 };
 
 static void read_in(struct io *io, const char *dir, const char *name, struct buf *out)
 {

@@ -252,7 +252,7 @@ static enum err_code change_setting(const struct version *v, struct bytes reques
         index = 0;
     }
     return code == ERR_OK
-               ? settings_change(v->settings, c.name, c.reset ? NULL : &c.value, index, out, e)
+               ? settings_apply(v->settings, &c, catalog_cluster_version(v->catalog), index, out, e)
                : code;
 }
 
@@ -363,6 +363,11 @@ static enum err_code apply_cluster_version(struct command_run *r, struct err *e)
     struct version v = versions_copy(&db->versions);
     catalog_unref(v.catalog);
     v.catalog = catalog_with_cluster_version(db->versions.current->catalog, version);
+    if (tsdb_cluster_version(db) < CLUSTER_VERSION_7 && version >= CLUSTER_VERSION_7) {
+        settings_unref(v.settings);
+        v.settings = settings_upgrade_to_7(db->versions.current->settings,
+                                           archive_state_restore_index(db), r->result->index);
+    }
     versions_put(&db->versions, v);
     if (tsdb_cluster_version(db) < CLUSTER_VERSION_4) {
         db->part_format_index = r->result->index;

@@ -512,13 +512,16 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .name = "ts.wal.recovery_mode",
      .type = SETTING_ENUM,
      .choices = "tolerate_corrupted_tail_records|absolute_consistency|point_in_time_recovery|"
-                "skip_any_corrupted_records",
-     .initial = "point_in_time_recovery",
+                "skip_any_corrupted_records|auto",
+     .initial = "auto",
+     .initial_before_7 = "point_in_time_recovery",
      .unit = "",
      .scope = "cluster",
      .restart = true,
      .description =
-         "What a node does at startup if its local WAL is corrupt. tolerate_corrupted_tail_records "
+         "What a node does at startup if its local WAL is corrupt. With auto, a standalone node "
+         "refuses to start if a synced record is lost, and a cluster uses point_in_time_recovery. "
+         "tolerate_corrupted_tail_records "
          "accepts corruption only at the end. absolute_consistency refuses to start. "
          "point_in_time_recovery recovers only what precedes the corruption. "
          "skip_any_corrupted_records skips the corrupt records."},
@@ -528,7 +531,8 @@ static const struct setting table[SETTING_KEY_COUNT] = {
      .type = SETTING_INT,
      .min = 0,
      .max = 3,
-     .initial = "2",
+     .initial = "1",
+     .initial_before_7 = "2",
      .unit = "",
      .scope = "cluster",
      .description = "When a standalone node acknowledges a write. 0 (off): immediately, without "

@@ -459,6 +459,9 @@ struct settings *settings_new(void)
     for (size_t i = 0; i < settings_count(); i++) {
         set_value(&s->values[i], i, bytes_str(settings_at(i)->initial), NULL);
     }
+    /* Logs and checkpoints below version 7 rely on this default, which they do not store. */
+    const size_t level = SETTING_KEY_TS_WAL_LEVEL;
+    set_value(&s->values[level], level, bytes_str(settings_at(level)->initial_before_7), NULL);
     return s;
 }
 
@@ -554,6 +557,53 @@ enum err_code settings_change(const struct settings *s, struct bytes name, const
     }
     *out = changed;
     return ERR_OK;
+}
+
+enum err_code settings_apply(const struct settings *s, const struct setting_change *c,
+                             uint32_t cluster_version, uint64_t index, struct settings **out,
+                             struct err *e)
+{
+    const char *before = c->key < SETTING_KEY_COUNT && cluster_version < CLUSTER_VERSION_7
+                             ? settings_at(c->key)->initial_before_7
+                             : NULL;
+    struct bytes text = c->reset && before != NULL ? bytes_str(before) : c->value;
+    enum err_code code =
+        settings_change(s, c->name, c->reset && before == NULL ? NULL : &text, index, out, e);
+    if (code == ERR_OK && before != NULL && c->key == SETTING_KEY_RECOVERY_MODE &&
+        settings_value(*out, c->key) == SETTING_RECOVERY_AUTO) {
+        settings_unref(*out);
+        *out = NULL;
+        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_7,
+                                      "ts.wal.recovery_mode = auto");
+    }
+    return code;
+}
+
+bool settings_is_level_chosen(const struct settings *s, uint64_t restore_index)
+{
+    uint64_t index = settings_changed(s, SETTING_KEY_TS_WAL_LEVEL);
+    return index != 0 && index != restore_index;
+}
+
+struct settings *settings_upgrade_to_7(const struct settings *s, uint64_t restore_index,
+                                       uint64_t index)
+{
+    const size_t level = SETTING_KEY_TS_WAL_LEVEL;
+    const size_t mode = SETTING_KEY_RECOVERY_MODE;
+    struct settings *next = with_room();
+    memcpy(next->values, s->values, settings_count() * sizeof *s->values);
+    if (!settings_is_level_chosen(s, restore_index)) {
+        set_value(&next->values[level], level, bytes_str(settings_at(level)->initial), NULL);
+        /* Only a value with an index is stored. A restore's index stays, because a new one would
+         * end the keeping of entries for the archive. */
+        if (next->values[level].changed_index == 0) {
+            next->values[level].changed_index = index;
+        }
+    }
+    if (strcmp(s->values[mode].text, settings_at(mode)->initial_before_7) == 0) {
+        set_value(&next->values[mode], mode, bytes_str(settings_at(mode)->initial), NULL);
+    }
+    return next;
 }
 
 enum err_code settings_read_change(struct bytes request, struct setting_change *out, struct err *e)

@@ -43,14 +43,15 @@ struct setting {
     enum setting_key key;
     const char *name;
     enum setting_type type;
-    int64_t min, max;         /* inclusive range for INT, DURATION, BYTES and FRACTION */
-    const char *choices;      /* ENUM: "auto|manual" */
-    const char *initial;      /* the default value, in canonical form */
-    const char *unit;         /* "", "ms", "rows", ... */
-    const char *scope;        /* "cluster": one value for all nodes */
-    bool is_common;           /* many clusters need it; the others are for tuning */
-    bool restart;             /* takes effect only after a restart */
-    uint32_t cluster_version; /* first cluster version with this setting; 0: all versions */
+    int64_t min, max;             /* inclusive range for INT, DURATION, BYTES and FRACTION */
+    const char *choices;          /* ENUM: "auto|manual" */
+    const char *initial;          /* the default value, in canonical form */
+    const char *initial_before_7; /* the default below cluster version 7; NULL: the same */
+    const char *unit;             /* "", "ms", "rows", ... */
+    const char *scope;            /* "cluster": one value for all nodes */
+    bool is_common;               /* many clusters need it; the others are for tuning */
+    bool restart;                 /* takes effect only after a restart */
+    uint32_t cluster_version;     /* first cluster version with this setting; 0: all versions */
     /* For DURATION and BYTES: PostgreSQL's unit for a bare number, such as "s" or "MB". NULL means
      * "ms" or "B". */
     const char *postgres_unit;
@@ -59,6 +60,9 @@ struct setting {
 
 /* The values of the setting wal_level. */
 enum setting_wal_level { SETTING_WAL_MINIMAL, SETTING_WAL_REPLICA, SETTING_WAL_LOGICAL };
+
+/* The value auto of ts.wal.recovery_mode. The others are those of enum wal_recovery_mode. */
+enum { SETTING_RECOVERY_AUTO = 4 };
 
 /* The values of the setting synchronous_commit. */
 enum setting_commit {
@@ -104,7 +108,8 @@ bool settings_needs_checkpoint(enum setting_key key);
 
 struct settings;
 
-/* Returns the default settings. The caller owns one reference. */
+/* Returns the settings of a new state, which is at cluster version 1. The caller owns one
+ * reference. */
 struct settings *settings_new(void);
 struct settings *settings_ref(struct settings *s);
 void settings_unref(struct settings *s); /* NULL is fine */
@@ -126,6 +131,18 @@ struct setting_change {
  * that they agree with the state on which changes are valid. */
 MUST_CHECK enum err_code settings_read_change(struct bytes request, struct setting_change *out,
                                               struct err *e);
+/* As settings_change(), with the defaults and the values of that cluster version. */
+MUST_CHECK enum err_code settings_apply(const struct settings *s, const struct setting_change *c,
+                                        uint32_t cluster_version, uint64_t index,
+                                        struct settings **out, struct err *e);
+/* Whether a user has set ts.wal.wal_level. 'restore_index' is that of the entry with which a
+ * restore has set it, or 0. */
+bool settings_is_level_chosen(const struct settings *s, uint64_t restore_index);
+/* Builds the settings after the entry at 'index' has raised the cluster version to 7. The WAL level
+ * becomes sync unless it was chosen, and the recovery mode auto if it has its former default. The
+ * caller owns one reference. */
+struct settings *settings_upgrade_to_7(const struct settings *s, uint64_t restore_index,
+                                       uint64_t index);
 const char *settings_text(const struct settings *s, size_t i);
 /* For an ENUM, the position among its choices. */
 int64_t settings_number(const struct settings *s, size_t i);

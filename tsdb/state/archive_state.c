@@ -285,7 +285,7 @@ static bool is_changed(const struct settings *settings, enum setting_key key, ui
 }
 
 /* Whether a settings change ends the keeping of a restored cluster's first entries for the archive.
- * A restored node has WAL level 2, and only a change to level 3 is sure to keep the rows in its
+ * A restored node is standalone, and only a change to level 3 is sure to keep the rows in its
  * logs. */
 static bool ends_holding(const struct settings *settings, uint64_t index)
 {
@@ -401,6 +401,12 @@ void archive_state_raise_version(struct tsdb *db, uint32_t version)
     a->now.plain_last = a->now.on || open == 0 ? open : open - 1;
     unlock(a);
     a->seal_wanted = true;
+}
+
+uint64_t archive_state_restore_index(const struct tsdb *db)
+{
+    const struct archive_origin origin = archive_state_status(db).origin;
+    return origin.timeline != 0 ? origin.index + 1 : 0;
 }
 
 void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline *timeline,

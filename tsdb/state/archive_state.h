@@ -96,6 +96,9 @@ void archive_state_raise_version(struct tsdb *db, uint32_t version);
  * with this entry, so that a restore can see from the header that the commit time went
  * backwards. */
 void archive_state_accept_clock(struct tsdb *db);
+/* The index of the first entry that the restore of this cluster has applied; 0: none is recorded.
+ * Any thread may call it. */
+uint64_t archive_state_restore_index(const struct tsdb *db);
 /* For a restore or a salvage, once archive_mode is off: forgets the old cluster's archive. If the
  * origin is continuous, the entries from 'index_first' on are held. */
 void archive_state_begin_timeline(struct tsdb *db, const struct archive_timeline *timeline,

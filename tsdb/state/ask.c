@@ -17,6 +17,14 @@
 /* A page of tables ends with the table that reaches this size. Most gRPC clients accept 4 MiB. */
 enum { PAGE_FULL_SIZE = 1024 * 1024 };
 
+/* The value of a setting that was never changed. */
+static const char *default_of(const struct version *v, size_t i)
+{
+    bool is_old =
+        i == SETTING_KEY_TS_WAL_LEVEL && catalog_cluster_version(v->catalog) < CLUSTER_VERSION_7;
+    return is_old ? settings_at(i)->initial_before_7 : settings_at(i)->initial;
+}
+
 /* Appends the fields of a tidemark.v1.Setting, without an enclosing tag. A free-text value, such as
  * a shell command, may hold a secret, so only an admin sees it. */
 static void put_setting(const struct version *v, struct actor actor, size_t i, struct buf *b)
@@ -28,7 +36,7 @@ static void put_setting(const struct version *v, struct actor actor, size_t i, s
     bool hidden = x->type == SETTING_TEXT && !access_is_admin(v->access, actor);
     wire_put_str(b, PB_SETTING_NAME, x->name);
     wire_put_str(b, PB_SETTING_VALUE, hidden ? "(hidden)" : settings_text(s, i));
-    wire_put_str(b, PB_SETTING_DEFAULT_VALUE, x->initial);
+    wire_put_str(b, PB_SETTING_DEFAULT_VALUE, default_of(v, i));
     wire_put_str(b, PB_SETTING_TYPE, settings_type_name(x->type));
     wire_put_str(b, PB_SETTING_UNIT, x->unit);
     wire_put_str(b, PB_SETTING_RANGE, range);
@@ -60,7 +68,7 @@ static enum err_code list_settings(const struct version *v, struct actor actor,
         struct bytes name = bytes_str(settings_at(i)->name);
         bool named =
             name.size >= pattern.size && bytes_equal(bytes_of(name.data, pattern.size), pattern);
-        bool changed = strcmp(settings_text(s, i), settings_at(i)->initial) != 0;
+        bool changed = strcmp(settings_text(s, i), default_of(v, i)) != 0;
         bool exists = settings_exists_at(settings_at(i), catalog_cluster_version(v->catalog));
         if (exists && named && (changed || !changed_only)) {
             size_t mark = wire_begin(answer, PB_LIST_SETTINGS_RESPONSE_SETTINGS);

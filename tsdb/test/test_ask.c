@@ -36,7 +36,7 @@ TEST(ask, all_settings_are_listed_with_what_is_known_of_them)
         REQUIRE(listed < r->n_settings);
         const Tidemark__V1__Setting *s = r->settings[listed++];
         EXPECT_STR(s->name, settings_at(i)->name);
-        EXPECT_STR(s->default_value, settings_at(i)->initial);
+        EXPECT_STR(s->default_value, i == SETTING_KEY_TS_WAL_LEVEL ? "2" : settings_at(i)->initial);
         EXPECT(strlen(s->description) > 20);
         EXPECT(strlen(s->range) > 0);
         EXPECT_STR(s->scope, "cluster");

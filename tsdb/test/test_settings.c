@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tsdb/settings/settings.h"
 
+#include "proto/cluster_version.h"
 #include "testkit/test.h"
 
 static size_t find(const char *name)
@@ -143,7 +144,7 @@ TEST(settings, a_change_makes_new_values_and_leaves_the_old)
     EXPECT_STR(settings_text(old, level), "2");
     EXPECT_UINT(settings_changed(old, level), 0);
     EXPECT_STR(change(&s, "ts.wal.wal_level", NULL, &e), "OK");
-    EXPECT_STR(settings_text(s, level), "2");
+    EXPECT_STR(settings_text(s, level), "1");
     EXPECT_UINT(settings_changed(s, level), 77);
     settings_unref(old);
     settings_unref(s);
@@ -246,5 +247,55 @@ TEST(settings, the_archive_and_the_minimal_level_exclude_each_other)
     EXPECT_STR(change(&s, "archive_mode", NULL, &e), err_name(ERR_OK));
     EXPECT_STR(change(&s, "wal_level", "minimal", &e), err_name(ERR_OK));
     EXPECT_STR(change(&s, "archive_mode", "on", &e), err_name(ERR_RANGE));
+    settings_unref(s);
+}
+
+static enum err_code apply_at(struct settings **s, enum setting_key key, const char *value,
+                              uint32_t version)
+{
+    const struct setting_change c = {.name = bytes_str(settings_at(key)->name),
+                                     .key = key,
+                                     .value = bytes_str(value != NULL ? value : ""),
+                                     .reset = value == NULL};
+    struct settings *next = NULL;
+    struct err e;
+    enum err_code code = settings_apply(*s, &c, version, 9, &next, &e);
+    if (code == ERR_OK) {
+        settings_unref(*s);
+        *s = next;
+    }
+    return code;
+}
+
+TEST(settings, version_6_keeps_its_defaults_and_its_values)
+{
+    struct settings *s = settings_new();
+    EXPECT_STR(settings_value_text(s, SETTING_KEY_TS_WAL_LEVEL), "2");
+    EXPECT_ERR(apply_at(&s, SETTING_KEY_RECOVERY_MODE, "auto", CLUSTER_VERSION_6), ERR_INVALID);
+    for (uint32_t version = CLUSTER_VERSION_6; version <= CLUSTER_VERSION_7; version++) {
+        bool is_old = version == CLUSTER_VERSION_6;
+        EXPECT_OK(apply_at(&s, SETTING_KEY_TS_WAL_LEVEL, NULL, version));
+        EXPECT_OK(apply_at(&s, SETTING_KEY_RECOVERY_MODE, NULL, version));
+        EXPECT_STR(settings_value_text(s, SETTING_KEY_TS_WAL_LEVEL), is_old ? "2" : "1");
+        EXPECT_STR(settings_value_text(s, SETTING_KEY_RECOVERY_MODE),
+                   is_old ? "point_in_time_recovery" : "auto");
+    }
+    EXPECT_INT(settings_value(s, SETTING_KEY_RECOVERY_MODE), SETTING_RECOVERY_AUTO);
+    settings_unref(s);
+}
+
+TEST(settings, version_7_replaces_the_level_of_an_old_restore_but_not_that_of_a_user)
+{
+    struct settings *s = settings_new();
+    EXPECT_OK(apply_at(&s, SETTING_KEY_TS_WAL_LEVEL, "2", CLUSTER_VERSION_6));
+    EXPECT_OK(apply_at(&s, SETTING_KEY_RECOVERY_MODE, NULL, CLUSTER_VERSION_6));
+    struct settings *restored = settings_upgrade_to_7(s, 9, 20);
+    struct settings *chosen = settings_upgrade_to_7(s, 5, 20);
+    EXPECT_STR(settings_value_text(restored, SETTING_KEY_TS_WAL_LEVEL), "1");
+    EXPECT_UINT(settings_changed(restored, SETTING_KEY_TS_WAL_LEVEL), 9);
+    EXPECT_STR(settings_value_text(chosen, SETTING_KEY_TS_WAL_LEVEL), "2");
+    EXPECT_STR(settings_value_text(chosen, SETTING_KEY_RECOVERY_MODE), "auto");
+    settings_unref(restored);
+    settings_unref(chosen);
     settings_unref(s);
 }

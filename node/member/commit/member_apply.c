@@ -223,7 +223,7 @@ static void take_command(struct member *m, const struct command *command, uint64
     } else if (command->kind == COMMAND_NODE_REMOVED) {
         member_nodes_remove(m, command);
     } else if (command->kind == COMMAND_CLUSTER_VERSION) {
-        member_upgrade_applied(m, tsdb_cluster_version(m->db));
+        member_upgrade_apply(m, command, index);
     }
 }
 

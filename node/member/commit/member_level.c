@@ -593,8 +593,7 @@ static bool read_target(const struct member *m, const struct command *command, e
     if (command->kind != COMMAND_SET_SETTING ||
         settings_read_change(command->body, &c, NULL) != ERR_OK ||
         c.key != SETTING_KEY_TS_WAL_LEVEL ||
-        settings_change(m->settings.values, c.name, c.reset ? NULL : &c.value, 0, &next, NULL) !=
-            ERR_OK) {
+        settings_apply(m->settings.values, &c, m->upgrade.version, 0, &next, NULL) != ERR_OK) {
         return false;
     }
     *to = (enum wal_level)settings_value(next, SETTING_KEY_TS_WAL_LEVEL);
@@ -632,6 +631,11 @@ bool member_level_take(struct member *m, const struct command *command, struct m
     if (not_now != NULL) {
         member_reply_error(r, ERR_UNAVAILABLE, "ts.wal.wal_level stays %d: %s", (int)from, not_now);
         return true;
+    }
+    if (plan.step == LEVEL_NOTHING && to == WAL_LEVEL_FLUSH && !member_is_level_chosen(m)) {
+        /* Record the choice, or the finalization would take the level for the former default. */
+        plan = (struct level_plan){LEVEL_SETTING,
+                                   "nothing changed, and a finalization keeps this level"};
     }
     if (plan.step == LEVEL_NOTHING) {
         struct member_reply reply = {.code = ERR_OK,

@@ -141,7 +141,6 @@ void member_standalone_applied(struct member *m)
     m->standalone.ready = true;
     tsdb_expect_gaps(m->db, 0);
     member_recovery_end(m);
-    member_standalone_first(m);
     member_upgrade_standalone(m);
     lose_slots(m);
     bool doubts = doubt_constraints(m);

@@ -464,7 +464,7 @@ void member_put_level(struct buf *body, unsigned level)
         &set, buf_extend(body, tidemark__log__v1__set_setting__get_packed_size(&set)));
 }
 
-static void propose_level(struct member *m, unsigned level)
+void member_propose_level(struct member *m, unsigned level)
 {
     struct buf body = {0};
     member_put_level(&body, level);
@@ -508,19 +508,11 @@ void member_formed_tick(struct member *m)
         member_upgrade_new_cluster(m)) {
         /* A leadership transfer refuses these proposals. They are then not pending, so a later tick
          * repeats them. */
-        propose_level(m, WAL_LEVEL_BYRL);
+        member_propose_level(m, WAL_LEVEL_BYRL);
         member_propose_formed(m);
         m->bootstrap.formed_proposed = member_last_proposed(m);
     } else if (!open) {
         member_set_message(m, "%s", text);
-    }
-}
-
-void member_standalone_first(struct member *m)
-{
-    if (m->applied_index == 0 && m->standalone.index == 0 &&
-        m->settings.wal_level != m->options.wal_level) {
-        propose_level(m, m->options.wal_level);
     }
 }
 

@@ -36,8 +36,8 @@ void member_propose_formed(struct member *m);
 void member_formed_tick(struct member *m);
 /* The node is standalone, or all initial members have joined. */
 bool member_serves_clients(const struct member *m);
-/* On a new standalone node, stores the WAL level that the node was started with. */
-void member_standalone_first(struct member *m);
+/* Proposes that WAL level as the node's own command, without the steps of member_level.h. */
+void member_propose_level(struct member *m, unsigned level);
 /* The configuration with this node as the only member. */
 void member_own_configuration(const struct member *m, struct configuration *out);
 /* Appends the body of a command that sets ts.wal.wal_level. */

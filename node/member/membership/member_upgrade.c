@@ -53,6 +53,18 @@ void member_upgrade_applied(struct member *m, uint32_t version)
     }
 }
 
+void member_upgrade_apply(struct member *m, const struct command *command, uint64_t index)
+{
+    uint32_t version = 0;
+    enum err_code code = cluster_version_read(command->body, &version, NULL);
+    CHECK(code == ERR_OK); /* the tsdb has already accepted this command */
+    bool reaches_7 = m->upgrade.version < CLUSTER_VERSION_7 && version >= CLUSTER_VERSION_7;
+    member_upgrade_applied(m, version);
+    if (reaches_7) {
+        member_upgrade_settings(m, index);
+    }
+}
+
 void member_upgrade_tick(struct member *m)
 {
     uint32_t required = storage_cluster_version(m->storage);
@@ -118,10 +130,44 @@ bool member_upgrade_new_cluster(struct member *m)
     return true;
 }
 
+static bool changes_default_level(const struct member *m, uint32_t version)
+{
+    return m->state == MEMBER_STANDALONE && m->upgrade.version < CLUSTER_VERSION_7 &&
+           version >= CLUSTER_VERSION_7;
+}
+
+/* Version 7 raises a level that the settings do not name to sync. If the node's options ask for no
+ * syncs, the level is therefore named first, unless a change of the level is about to do that. */
+static void keep_level(struct member *m, uint32_t version)
+{
+    bool asks_for_less =
+        m->options.wal_level == WAL_LEVEL_FLUSH || m->options.wal_level == WAL_LEVEL_OFF;
+    if (changes_default_level(m, version) && asks_for_less && m->level == NULL &&
+        !member_is_level_chosen(m)) {
+        member_propose_level(m, m->settings.wal_level);
+    }
+}
+
+/* Gives a new node the level of its options, unless that is its level by default. */
+static void set_first_level(struct member *m, uint32_t version)
+{
+    bool is_default = changes_default_level(m, version)
+                          ? m->options.is_wal_level_default
+                          : m->options.wal_level == m->settings.wal_level;
+    if (!is_default) {
+        member_propose_level(m, m->options.wal_level);
+    }
+}
+
 void member_upgrade_standalone(struct member *m)
 {
     CHECK(m->state == MEMBER_STANDALONE);
     uint32_t marked = storage_cluster_version(m->storage);
+    if (m->applied_index == 0 && m->standalone.index == 0) {
+        set_first_level(m, marked);
+    } else {
+        keep_level(m, marked);
+    }
     if (marked > m->upgrade.version) {
         propose_own(m, marked);
         m->upgrade.first_index = member_last_proposed(m);
@@ -168,6 +214,7 @@ static void finalize_here(struct member *m, uint32_t version, struct member_requ
                            ": %.*s; upgrade and start every member, then retry",
                            version, (int)text.size, (const char *)text.data);
     } else {
+        keep_level(m, version);
         cluster_version_put(&text, version);
         struct command command = {.kind = COMMAND_CLUSTER_VERSION, .body = buf_bytes(&text)};
         member_propose(m, &command, r);

@@ -25,8 +25,10 @@ struct member_upgrade {
     uint64_t first_index;
 };
 
-/* Call this when the state was opened or replaced, or a CLUSTER_VERSION command was applied. */
+/* Call this when the state was opened or replaced. */
 void member_upgrade_applied(struct member *m, uint32_t version);
+/* Call this when a CLUSTER_VERSION command was applied. */
+void member_upgrade_apply(struct member *m, const struct command *command, uint64_t index);
 /* Closes the links to peers whose release does not support the cluster version that the data
  * directory requires. */
 void member_upgrade_tick(struct member *m);
@@ -38,7 +40,7 @@ MUST_CHECK enum err_code member_upgrade_allows(const struct member *m, enum comm
  * support. Returns false if it cannot decide yet. */
 bool member_upgrade_new_cluster(struct member *m);
 /* On a standalone node after the replay, proposes the cluster version that the data directory
- * requires. A new directory gets that version when it is created. */
+ * requires. A new directory gets that version when it is created, and its WAL level here. */
 void member_upgrade_standalone(struct member *m);
 /* Whether the proposal of member_upgrade_standalone() is pending. Clients wait meanwhile, so that a
  * new node never serves at version 1. */

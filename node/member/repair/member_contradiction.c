@@ -140,6 +140,11 @@ const char *member_contradiction_text(const struct member *m)
     return m->contradiction.acknowledged ? "" : storage_contradiction(m->storage);
 }
 
+const char *member_loss_text(const struct member *m)
+{
+    return m->contradiction.acknowledged ? "" : storage_loss(m->storage);
+}
+
 struct acknowledge_job {
     struct job job;
     struct member *member;
@@ -161,9 +166,12 @@ static void done_acknowledge(struct job *job)
     struct member_request *r = a->waiting.first;
     (void)member_job_ended(m, job);
     if (a->code == ERR_OK && member_contradiction_text(m)[0] != '\0') {
-        m->contradiction.acknowledged = true;
         log_info(m->log, "node", "contradiction-acknowledged", "dir=%s", storage_dir(m->storage));
     }
+    if (a->code == ERR_OK && member_loss_text(m)[0] != '\0') {
+        log_info(m->log, "node", "loss-acknowledged", "dir=%s", storage_dir(m->storage));
+    }
+    m->contradiction.acknowledged |= a->code == ERR_OK;
     if (r != NULL) {
         request_list_remove(&a->waiting, r);
         if (a->code == ERR_OK) {
@@ -178,7 +186,7 @@ static void done_acknowledge(struct job *job)
 void member_acknowledge(struct member *m, struct member_request *r)
 {
     member_start_request(m, r);
-    if (!member_admit_admin(m, "acknowledge a contradiction", "", r)) {
+    if (!member_admit_admin(m, "acknowledge a contradiction or a loss", "", r)) {
         return;
     }
     if (member_is_ending(m)) {

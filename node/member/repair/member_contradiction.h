@@ -15,7 +15,7 @@
 #include "raft/repair.h"
 
 struct member_contradiction {
-    /* An operator has acknowledged the contradiction that was found on disk at startup. */
+    /* An operator has acknowledged the contradiction and the loss that startup has found. */
     bool acknowledged;
     struct entry *probe; /* our entry that is being compared, one reference; NULL: none */
     uint64_t leader;
@@ -33,6 +33,8 @@ void member_contradicted(struct member *m, uint64_t peer_id, uint64_t index);
 bool member_contradicted_by_repair(struct member *m, const struct repair_action *a);
 /* The contradiction that is not acknowledged yet; "": none. */
 const char *member_contradiction_text(const struct member *m);
+/* Likewise, the loss that a start has accepted (rule A14). */
+const char *member_loss_text(const struct member *m);
 
 /* Starts comparing our last committed command with a new leader's copy. A 'leader' of 0 ends the
  * comparison. */

@@ -104,7 +104,7 @@ bool sql_session_check_commit_mode(struct sql_session *s, struct sql_context *c,
     }
     sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
              "synchronous_commit = %s needs a log, and ts.wal.wal_level is 0", canonical);
-    sql_hint(c, "Run SET CLUSTER SETTING ts.wal.wal_level = 2 first.");
+    sql_hint(c, "Run SET CLUSTER SETTING ts.wal.wal_level = 1 first.");
     return false;
 }
 
