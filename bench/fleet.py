@@ -29,10 +29,13 @@ MIB = 1 << 20
 LOAD_SECONDS = 1800
 PAUSE_SECONDS = 0.05
 ROUNDS = 3
-ALONE, THREE = "one node at level flush", "three nodes in byrl"
+ALONE, THREE = "one node at level sync", "three nodes in byrl"  # the defaults
+FLUSHING = "one node at level flush"
+SYNC_SHARE = 0.8  # what is wanted of the rate at level flush
 # What is wanted: values a second, and times the faster peer, which takes lines only.
 TARGETS = {
     f"line protocol, {ALONE}": (None, 2.0),
+    f"line protocol, {FLUSHING}": (None, 2.0),
     f"line protocol, {THREE}": (None, 1.0),
     f"gRPC, {ALONE}": (10e6, None),
     f"gRPC, {THREE}": (None, None),
@@ -124,15 +127,15 @@ class Lines:
 
 
 class Tidemark:
-    """A node of ours at level flush, as one of peers.py; or three in byrl."""
+    """A node of ours, as one of peers.py; or three."""
 
     name = "Tidemark"
     write_path = "/write?db=bench"
 
-    def __init__(self, folder, programs, count=1):
+    def __init__(self, folder, programs, count=1, flags=()):
         os.mkdir(folder)
         self.folder = folder
-        self.cluster = Cluster(programs, folder, count)
+        self.cluster = Cluster(programs, folder, count, flags)
         self.address = None
 
     @property
@@ -200,6 +203,8 @@ class Round:
     """All sides once, one after the other; who has loaded waits until the end."""
 
     def __init__(self, programs, folder, peers, lines, seed):
+        flushing = rate_of(Tidemark(os.path.join(folder, "nodes"), programs, 1, ["--wal-level=flush"]),
+                           lambda n: lines.post(n.address, n.write_path))
         sides = [Tidemark(os.path.join(folder, "ours"), programs)]
         sides += [p(os.path.join(folder, p.name)) for p in peers]
         self.answers = {}
@@ -212,7 +217,8 @@ class Round:
             for side in sides:
                 side.end()
                 shutil.rmtree(side.folder, ignore_errors=True)
-        self.rates = {f"line protocol, {ALONE}": self.loads["Tidemark"]["rate"]}
+        self.rates = {f"line protocol, {ALONE}": self.loads["Tidemark"]["rate"],
+                      f"line protocol, {FLUSHING}": flushing}
         for case, count, post in (
                 (f"line protocol, {THREE}", 3, lambda n: lines.post(n.address, n.write_path)),
                 (f"gRPC, {ALONE}", 1, lambda n: grpc_rate(n, lines.values)),
@@ -247,6 +253,9 @@ def report_rates(report, size, rounds, peers):
         for peer, theirs in rates.items():
             report.add(f"{size}: {case}", "values/s", ours, theirs, peer,
                        target=times if theirs == max(rates.values()) else None)
+    synced, flushed = (statistics.median(r.rates[f"line protocol, {case}"] for r in rounds)
+                       for case in (ALONE, FLUSHING))
+    report.add(f"{size}: lines at level sync", "values/s", synced, flushed, "level flush", SYNC_SHARE)
 
 
 def report_costs(report, size, rounds, peers):

@@ -102,7 +102,8 @@ def fleet_trial(programs: str, inputs: str, values: int, secure: bool) -> Trial:
 
     def trial(programs: str, folder: str) -> Figures:
         figures = {}
-        with started(programs, folder, 1, secure=secure) as node:
+        synced = "--wal-level=sync"  # A baseline may have another default.
+        with started(programs, folder, 1, synced, secure=secure) as node:
             figures[f"line protocol, {fleet.ALONE}", "values/s"] = post_lines(node)
             pid = node.processes[0].pid
             figures["processor time", "ns/value"] = processor_seconds(pid) / values * 1e9
@@ -113,7 +114,7 @@ def fleet_trial(programs: str, inputs: str, values: int, secure: bool) -> Trial:
         with started(programs, folder, 3, secure=secure) as cluster:
             figures[f"line protocol, {fleet.THREE}", "values/s"] = post_lines(cluster)
         for name, count, queries in ((fleet.THREE, 3, 0), (fleet.ALONE, 1, 40)):
-            with started(programs, folder, count, secure=secure) as cluster:
+            with started(programs, folder, count, synced, secure=secure) as cluster:
                 report = json.loads(output_of(cluster.command(
                     "--format=json", "--timeout=60s", "bench", "--keep", f"--queries={queries}",
                     "--in-flight=4", f"--connections={fleet.CONNECTIONS}", f"--rows={fleet.ROWS}",

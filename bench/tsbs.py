@@ -102,7 +102,8 @@ def measure_all(report: Report, programs: str, folder: str, quick: bool) -> None
         for number in range(rounds):
             print(f"bench: {name}, {lines.values:,} values, round {number + 1} of {rounds}",
                   file=sys.stderr)
-            ours.append(load(fleet.Tidemark(os.path.join(folder, "ours"), programs), lines,
+            ours.append(load(fleet.Tidemark(os.path.join(folder, "ours"), programs,
+                                            flags=["--wal-level=flush"]), lines,
                              number == 0))
             theirs += [load(p(os.path.join(folder, "peer")), lines, number == 0) for p in peers]
         os.unlink(lines.path)

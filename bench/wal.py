@@ -226,7 +226,7 @@ def settings(report, programs, folder, rounds):
     }
     place = os.path.join(folder, "settings")
     os.mkdir(place)
-    node = Cluster(programs, place, 1)
+    node = Cluster(programs, place, 1, ["--wal-level=flush"])
     try:
         node.start_all()
         prepare(node)
