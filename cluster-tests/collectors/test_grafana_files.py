@@ -31,8 +31,9 @@ class Files(unittest.TestCase):
                      "TIDEMARK_URL": node.url(),
                      "TIDEMARK_SQL_ADDRESS": f"127.0.0.1:{node.sql_ports[0]}"}
         self.assertEqual(set(variables), set(SERVICE["environment"]))
-        for _ in range(2):
-            run(DOCKER / "grafana/setup", TIDEMARK_ENDPOINTS=node.clients[0], **variables, **admin)
+        for given in ("an earlier password", password):
+            run(DOCKER / "grafana/setup", TIDEMARK_ENDPOINTS=node.clients[0], **admin,
+                **variables | {"GRAFANA_PASSWORD": given})
         text = string.Template((DOCKER / "grafana/datasources.yaml").read_text())
         prom, sql, influx = yaml.load(text.substitute(variables), yaml.BaseLoader)["datasources"]
         node.write_lines("Plant", "m v=42 1")
@@ -55,6 +56,19 @@ class Files(unittest.TestCase):
 
     def test_the_sources_connect_with_users(self):
         self.check_sources("it's long too", TIDEMARK_USER="admin", TIDEMARK_PASSWORD="a long one")
+
+    def test_a_name_that_grafana_takes_for_a_number_or_a_boolean_is_refused(self):
+        node = self.enterContext(SqlCluster(PROGRAMS))
+
+        def set_up(name):
+            run(DOCKER / "grafana/setup", TIDEMARK_ENDPOINTS=node.clients[0],
+                GRAFANA_DATABASE=name, GRAFANA_PASSWORD="")
+
+        for name in ("2026", "t", "true", "False", "1e5", "NaN"):
+            self.assertRaises(subprocess.CalledProcessError, set_up, name)
+        self.assertNotIn("metrics", node.run("db", "list").stdout)
+        for name in ("2026a", "tt", "info"):
+            set_up(name)
 
     def test_the_dashboard_is_mounted_where_the_provider_looks(self):
         mounts = dict(v.split(":")[:2] for v in SERVICE["volumes"] if v.startswith("."))
