@@ -78,7 +78,7 @@ spec:
   # With OrderedReady the first pod would wait forever for peers that are not started.
   podManagementPolicy: Parallel
   # A rolling update would stop a pod while another is down, and ignores the disruption budget.
-  # docs/kubernetes.md replaces each pod only while the cluster is healthy.
+  # docs/kubernetes.md evicts each pod only while the cluster is healthy.
   updateStrategy: {type: OnDelete, rollingUpdate: null}
   selector:
     matchLabels: *labels

@@ -142,6 +142,61 @@ def options_of(pod):
     return dict(re.findall(r"^(\S+) = (\S*) +#", printed, re.MULTILINE))
 
 
+class Pods:
+    """Stands in for kubectl and a StatefulSet of release 0.5.0. A command returns its exit code and
+    its output. A pod in its preStop pause still runs. Pods move on while a command has to wait."""
+
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.strategy = "RollingUpdate"
+        self.uids = [0, 0, 0]
+        self.terminating = {1}
+        self.evicted = []
+
+    def move_on(self):
+        c = self.cluster
+        if None in c.processes:
+            c.start(c.processes.index(None))
+        elif self.terminating and c.healthy():
+            pod = self.terminating.pop()
+            c.stop(pod, signal.SIGTERM)
+            self.uids[pod] += 1
+
+    def kubectl(self, verb, *words):
+        return getattr(self, verb)(*words)
+
+    def patch(self, _name, _flag, *patch):
+        self.strategy = json.loads("".join(patch))["spec"]["updateStrategy"]["type"]
+        return 0, ""
+
+    def set(self, *_):
+        assert self.strategy == "OnDelete", "the new image starts a rolling update"
+        return 0, ""
+
+    def get(self, _kind, name, *_):
+        uid = self.uids[int(name[-1])]
+        if int(name[-1]) in self.terminating:
+            self.move_on()
+        return 0, uid
+
+    def exec(self, name, _dashes, program, *arguments):
+        code = subprocess.run([PROGRAMS / program, *arguments, "--endpoints",
+                               self.cluster.clients[int(name[-1])]], capture_output=True,
+                              timeout=100, check=False).returncode
+        if code != 0 and None in self.cluster.processes:
+            self.move_on()
+        return code, ""
+
+    def create(self, _raw, path, *_):
+        pod = int(re.fullmatch(r"/api/v1/namespaces/default/pods/tidemark-(\d)/eviction", path)[1])
+        if self.terminating or None in self.cluster.processes:  # the disruption budget
+            self.move_on()
+            return 1, ""
+        self.terminating.add(pod)
+        self.evicted.append(pod)
+        return 0, ""
+
+
 class Kubernetes(unittest.TestCase):
     def test_the_pods_are_each_others_peers(self):
         spec = STATEFUL_SET["spec"]
@@ -192,34 +247,23 @@ class Kubernetes(unittest.TestCase):
     def test_the_update_of_the_manual_stops_no_pod_while_another_is_down(self):
         self.assertEqual(STATEFUL_SET["spec"]["updateStrategy"]["type"], "OnDelete")
         page = (DOCKER.parent / "docs/kubernetes.md").read_text()
-        commands = re.search(r"```sh\n(kubectl set image.*?)```", page, re.DOTALL)[1]
+        commands = re.search(r"## Upgrading.*?```sh\n(.*?)```", page, re.DOTALL)[1]
         c = Cluster(PROGRAMS, self.enterContext(tempfile.TemporaryDirectory()))
         self.addCleanup(c.end)
         c.start_all()
         c.stop(0, signal.SIGKILL)
-        # This test stands in for kubectl. A pod that is down starts after a check has failed.
-        kubectl = 'kubectl() { echo "$@"; read -r code; return "$code"; }; sleep() { :; }'
+        pods = Pods(c)
+        kubectl = ('exec 3<&0 4>&1; ns=default; sleep() { :; }; kubectl() { echo "$@" >&4; '
+                   'read -r code text <&3; echo "$text"; return "$code"; }')
         shell = self.enterContext(subprocess.Popen(
             ["sh", "-c", f"{kubectl}\n{commands}"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
             text=True))
         self.addCleanup(shell.kill)
-        deleted = []
         for _, line in zip(range(10000), shell.stdout):
-            verb, *words = line.split()
-            code = 0
-            if verb == "delete":
-                self.assertNotIn(None, c.processes)
-                deleted.append(int(words[1][-1]))
-                c.stop(deleted[-1], signal.SIGTERM)
-            elif verb == "exec":
-                code = subprocess.run([PROGRAMS / words[2], *words[3:], "--endpoints",
-                                       c.clients[int(words[0][-1])]], capture_output=True,
-                                      timeout=100, check=False).returncode
-            if code != 0 and None in c.processes:
-                c.start(c.processes.index(None))
-            print(code, file=shell.stdin, flush=True)
-        self.assertEqual(sorted(deleted), [0, 1, 2])
-        self.assertNotIn(None, c.processes)
+            if line.strip():
+                print(*pods.kubectl(*line.split()), file=shell.stdin, flush=True)
+        self.assertEqual(pods.evicted, [2, 1, 0])
+        self.assertEqual((pods.terminating, None in c.processes), (set(), False))
 
     def test_the_image_has_the_version_of_the_programs(self):
         version = run(PROGRAMS / "tidemarkd", "--version").split()[1]
