@@ -500,7 +500,6 @@ class Secured(Journey, Console):
         run("CREATE USER viewer PassWord 'hidden'; GRANT SELECT ON TABLE fleet.memory TO viewer")
         page.find("#messages .good")
         stored = page.script("return JSON.stringify([sessionStorage, localStorage, location.href])")
-        self.assertIn("kept", stored)
         self.assertNotRegex(stored, "hidden|sécret|Basic")
         self.assertEqual(page.call("GET", "/cookie"), [])
         self.open()
@@ -509,7 +508,6 @@ class Secured(Journey, Console):
         self.assertEqual(page.texts("#login-insecure"), [])
         shoot("login")
         log_in("viewer", "hidden")
-        page.find("#history", "kept")
         page.find("#tree .name")
         self.assertEqual(page.texts("#tree .name"), ["memory"])
         page.click("#tree .name")
@@ -525,6 +523,48 @@ class Secured(Journey, Console):
         page.click("#log-out")
         page.find("#login-user")
         self.assertEqual(page.script("return sessionStorage.length"), 0)
+
+    def expect_forgotten(self):
+        self.assertNotIn("salary", page.script("""return JSON.stringify([
+            sessionStorage, localStorage, location.href, document.body.textContent,
+            [...document.querySelectorAll('.CodeMirror')].map(
+                each => [each.CodeMirror.getValue(), each.CodeMirror.getHistory()])])"""))
+
+    def test_the_statements_of_a_user_end_with_the_login(self):
+        self.sql("CREATE USER carl PASSWORD 'carl'; CREATE USER dora PASSWORD 'dora'")
+        self.addCleanup(self.sql, "DROP USER IF EXISTS carl; DROP USER dora")
+
+        def work():
+            for number in (1, 2):
+                run(f"SELECT 'salary {number}'")
+                page.find("#grid td", f"salary {number}")
+            page.find("#history", "salary 1")
+            self.assertIn("salary", page.script("return location.href"))
+
+        def follow_as(user):
+            page.find("#login-user")
+            self.expect_forgotten()
+            log_in(user, user)
+            page.find("#identity", f"{user} on")
+            self.expect_forgotten()
+
+        work()
+        page.call("POST", "/refresh")
+        follow_as("carl")
+        page.script("addEventListener('hashchange', () => { window.hasMoved = true; });"
+                    "history.back()")
+        page.wait("the earlier address", lambda: page.script("return window.hasMoved"))
+        self.expect_forgotten()
+        work()
+        go_to("Cluster")
+        self.sql("DROP USER carl")
+        page.find("#login-error", "asks for a new login")
+        follow_as("dora")
+
+    def test_a_link_outlasts_the_login_form(self):
+        self.open("#query?sql=SELECT+'linked'")
+        log_in("admin", PASSWORD)
+        page.find("#grid td", "linked")
 
     def test_a_change_of_the_own_password_is_confirmed(self):
         self.sql("CREATE USER bob PASSWORD 'first'")

@@ -3,6 +3,18 @@
 // A state is a URLSearchParams that nobody changes. Whoever wrote the link chose its values.
 import { currentZone } from './zone.js';
 
+let login = null; // marks the entries of the browser's history that the present login has seen
+
+export function beginLogin() {
+  login = crypto.getRandomValues(new Uint32Array(2)).join();
+}
+
+// A reload and the Back button lead to the addresses of earlier logins, which lose their state. A new link has no mark.
+export function claimAddress() {
+  const isForeign = history.state !== null && history.state !== login;
+  history.replaceState(login, '', isForeign ? `#${readAddress().page}` : location.href);
+}
+
 export function readAddress() {
   const [, page, parameters] = /^#?([^?]*)\??(.*)$/s.exec(location.hash);
   return { page, state: new URLSearchParams(parameters) };
@@ -25,6 +37,6 @@ export function writeAddress(page, state, isStep) {
   const isEmpty = String(changed(state, { zone: null })) === '';
   const hash = isEmpty ? `#${page}` : `#${page}?${changed(state, { zone: currentZone() })}`;
   if (readAddress().page === page && hash !== location.hash) {
-    history[isStep ? 'pushState' : 'replaceState'](null, '', hash);
+    history[isStep ? 'pushState' : 'replaceState'](login, '', hash);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Starts the console, and shows the page that the URL's fragment names.
 import * as activity from './activity_page.js';
-import { readAddress } from './address.js';
+import { beginLogin, claimAddress, readAddress } from './address.js';
 import * as alerts from './alerts_page.js';
 import { getNodes, getStatus, session } from './api.js';
 import * as cluster from './cluster_page.js';
@@ -9,7 +9,7 @@ import { byId, failure, fill, loading, on, setOptions } from './dom.js';
 import { askForLogin } from './login.js';
 import * as metrics from './metrics_page.js';
 import * as query from './query_page.js';
-import { clearStorage } from './storage.js';
+import { clearStorage, keepOnlyImpersonal, save, take } from './storage.js';
 import * as tables from './tables_page.js';
 import * as upload from './upload_page.js';
 import * as writes from './writes_page.js';
@@ -19,7 +19,7 @@ import { chooseZone, currentZone, zoneNames } from './zone.js';
 const PAGES = new Map(Object.entries({ query, metrics, alerts, upload, cluster, tables, writes, activity }));
 
 let visit = null; // the AbortController of the page on display; null: none is
-let hasEntered = performance.getEntriesByType('navigation').some(entry => entry.type === 'reload');
+const isReloaded = performance.getEntriesByType('navigation').some(entry => entry.type === 'reload');
 
 function showSection(id) {
   if (visit) {
@@ -42,10 +42,11 @@ function showSection(id) {
 }
 
 function showPage(isResumed) {
+  claimAddress();
   const { page, state } = readAddress();
   const id = PAGES.has(page) ? page : 'query';
   if (id !== page) {
-    history.replaceState(null, '', `#${id}`);
+    history.replaceState(history.state, '', `#${id}`);
   }
   if (state.has('zone')) {
     chooseZone(state.get('zone'));
@@ -58,28 +59,34 @@ function showPage(isResumed) {
 function enter(status, user) {
   fill(byId('identity'), `${user ? `${user} on ` : ''}${status.self.name} · ${status.version}`);
   byId('log-out').hidden = !user;
-  showPage(hasEntered);
-  hasEntered = true;
+  showPage(isReloaded);
   getNodes().catch(() => null); // without it, an error only lacks the links to the other consoles
 }
 
 async function logIn(reason) {
+  keepOnlyImpersonal();
+  claimAddress();
   showSection('login');
-  byId('log-out').hidden = true;
-  fill(byId('identity'));
-  query.clearResult();
-  metrics.clearResult();
   const { status, user } = await askForLogin(reason);
+  beginLogin();
   enter(status, user);
 }
 
+// Only a reload clears every page of what the user has typed and seen.
+function endLogin() {
+  save('reason', `${query.hasAlteredUser() ? 'ALTER USER succeeded. ' : ''}The node asks for a new login.`);
+  showSection('start');
+  location.reload();
+}
+
 async function start() {
+  const reason = take('reason');
   fill(byId('start'), loading('Connecting to the node…'));
   try {
     enter(await getStatus('status'), null);
   } catch (error) {
     if (error.status === 401) {
-      logIn(null);
+      logIn(reason);
     } else {
       fill(byId('start'), failure('The console cannot start', error, start));
     }
@@ -87,8 +94,7 @@ async function start() {
 }
 
 window.addEventListener('hashchange', () => visit && showPage(false));
-session.addEventListener('unauthorized', () => visit &&
-  logIn(`${query.hasAlteredUser() ? 'ALTER USER succeeded. ' : ''}The node asks for a new login.`));
+session.addEventListener('unauthorized', () => visit && endLogin());
 on('zone', 'change', event => {
   chooseZone(event.target.value);
   const page = PAGES.get(readAddress().page);

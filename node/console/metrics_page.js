@@ -76,13 +76,6 @@ function draw() {
   showGrid(byId('series'), sorted(rows, order), { order, onSort: change });
 }
 
-export function clearResult() {
-  result = null;
-  names.clear();
-  say();
-  draw();
-}
-
 function setState(next, isStep) {
   state = next;
   writeAddress('metrics', state, isStep);

@@ -99,7 +99,7 @@ function draw() {
   byId('welcome').hidden = Boolean(table) || Boolean(result && result.response && result.response.columns.length > 0);
 }
 
-export function clearResult() {
+function clearResult() {
   result = table = null;
   say();
   if (resultView) {
