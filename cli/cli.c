@@ -15,11 +15,13 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 
+#define DEFAULT_ENDPOINT "127.0.0.1:7070"
+
 static const struct flag_definition global_flags[] = {
     {.name = "endpoints",
      .type = FLAG_TEXT,
      .value_name = "ADDRESS,...",
-     .default_value = "127.0.0.1:7070",
+     .default_value = DEFAULT_ENDPOINT,
      .environment = "TIDEMARK_ENDPOINTS",
      .help = "gRPC addresses of nodes, tried in order; any node leads the client to the leader"},
     {.name = "ca-file",
@@ -379,6 +381,22 @@ static const char *variable(const struct cli *cli, const char *name)
     return value != NULL && value[0] != '\0' ? value : NULL;
 }
 
+/* Without a login, the client uses the password that this machine's node has generated, if it may
+ * read that. The password goes to no other endpoint than the default one. */
+static void use_generated_password(const struct cli *cli, struct credentials_source *s)
+{
+    const char *path = variable(cli, "TIDEMARK_GENERATED_PASSWORD_FILE");
+    path = path != NULL ? path : "/var/lib/tidemark-login/admin-password";
+    bool has_login = s->user != NULL || s->password_file != NULL || s->password != NULL ||
+                     s->token_file != NULL || s->token != NULL;
+    if (!has_login && !cli->is_probe &&
+        strcmp(flag_text(cli->flags, "endpoints"), DEFAULT_ENDPOINT) == 0 &&
+        access(path, R_OK) == 0) {
+        s->user = "admin";
+        s->password_file = path;
+    }
+}
+
 /* A password login on the command line overrides a token in the environment, and vice versa. */
 static enum err_code load_credentials(struct cli *cli, struct err *e)
 {
@@ -395,6 +413,7 @@ static enum err_code load_credentials(struct cli *cli, struct err *e)
         source.password_file = flag_text(cli->flags, "password-file");
         source.password = variable(cli, "TIDEMARK_PASSWORD");
     }
+    use_generated_password(cli, &source);
     return credentials_load(&source, &cli->credentials, e);
 }
 
@@ -601,7 +620,8 @@ static void advise_on_login(struct cli *cli)
     const char *password = cli->credentials.password;
     size_t size = strlen(password);
     if (cli->credentials.authorization[0] == '\0') {
-        cli_note(cli, "log in with --user and --password-file, or with --token-file");
+        cli_note(cli, "log in with --user and --password-file, or with --token-file; for the node "
+                      "of this machine's package, sudo suffices");
     } else if (size > 0 && (password[0] == ' ' || password[size - 1] == ' ')) {
         cli_note(cli, "the password begins or ends with a blank, which counts as part of it");
     }

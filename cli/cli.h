@@ -64,6 +64,7 @@ struct cli {
     struct credentials credentials; /* loaded by cli_cluster() */
     flag_environment *environment;  /* reads environment variables; may be NULL */
     bool bad_endpoints;             /* a connection flag, such as --endpoints, is invalid */
+    bool is_probe; /* the command needs no login, so the generated password is not looked for */
     const char *first_argument; /* borrowed; if not NULL, it replaces that of the command line */
 };
 

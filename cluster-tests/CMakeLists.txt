@@ -240,6 +240,7 @@ cluster_python_test(login security/test_login.py BUSY SKIP_CODE CLASSES Rights M
 cluster_python_test(login security/test_login.py SKIP_CODE CLASSES Lifecycle CutOff)
 cluster_python_test(sql_users security/sql_users.py BUSY SKIP_CODE)
 cluster_python_test(first_start security/first_start.py)
+cluster_python_test(safe_defaults security/safe_defaults.py SKIP_TEXT)
 cluster_python_test(tls security/tls.py)
 cluster_python_test(tls.certificates security/certificates.py SKIP_CODE)
 cluster_python_test(tls.clients security/tls_clients.py)

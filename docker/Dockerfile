@@ -26,6 +26,7 @@ RUN export DEBIAN_FRONTEND=noninteractive \
         /var/lib/tidemark-backup
 
 ENV TIDEMARK_DATA_DIR=/var/lib/tidemark \
+    TIDEMARK_GENERATED_PASSWORD_FILE=/var/lib/tidemark/admin-password \
     TIDEMARK_BACKUP_DIRS=/var/lib/tidemark-backup \
     TIDEMARK_LISTEN_CLIENT=0.0.0.0:7070 \
     TIDEMARK_LISTEN_PEER=0.0.0.0:7071 \

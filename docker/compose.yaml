@@ -15,6 +15,9 @@
 x-environment: &environment
   # The same on every node; each finds itself by its TIDEMARK_ADVERTISE_PEER.
   TIDEMARK_PEERS: n1:7071,n2:7071,n3:7071
+  # No users and no certificates, so the ports are published only on loopback. As a variable,
+  # the option does not keep an older image from starting.
+  TIDEMARK_INSECURE: "true"
   # Below stop_grace_period, so that a stop is never a kill.
   TIDEMARK_DRAIN_LIMIT: 30s
   # The three nodes share the machine. TIDEMARK_MEMORY in your shell sets a size instead.

@@ -38,7 +38,12 @@ class Cluster:
     """'count' nodes of one cluster, or one node alone with its own flags.
 
     With 'tls', the nodes require TLS, and command() verifies them with 'ca_file'.
-    With 'password', the cluster has the user admin, and command() logs in as that user."""
+    With 'password', the cluster has the user admin, and command() logs in as that user.
+
+    Without 'tls', the nodes are 'insecure', so that the cluster may have users. They get that
+    option as a variable, which releases before 0.7.0 ignore."""
+
+    host = "127.0.0.1"
 
     def __init__(self, programs, folder, count=3, flags=(), tls=False, password=None):
         self.programs = programs
@@ -46,15 +51,16 @@ class Cluster:
         self.count = count
         self.flags = list(flags)
         ports = free_ports(4 * count, self)
-        self.clients = [f"127.0.0.1:{p}" for p in ports[:count]]
-        self.peers = [f"127.0.0.1:{p}" for p in ports[count : 2 * count]]
-        self.https = [f"127.0.0.1:{p}" for p in ports[2 * count : 3 * count]]
+        self.clients = [f"{self.host}:{p}" for p in ports[:count]]
+        self.peers = [f"{self.host}:{p}" for p in ports[count : 2 * count]]
+        self.https = [f"{self.host}:{p}" for p in ports[2 * count : 3 * count]]
         self.sql_ports = ports[3 * count :]
         usage = subprocess.run([os.path.join(programs, "tidemarkd"), "--help"], capture_output=True)
         self.has_sql = b"--listen-sql" in usage.stdout
         self.processes = [None] * count
         self.client_flags = []  # of every command()
         self.variables = {}  # by node: what is added to its environment
+        self.insecure = not tls
         self.certs = os.path.join(folder, "certs")
         self.ca_file = None
         if tls:
@@ -75,7 +81,7 @@ class Cluster:
         return {} if self.password is None else {"authorization": f"Basic {pair}"}
 
     def create_certificates(self, *more):
-        self.run("cert", "create", self.certs, "--hosts=127.0.0.1", *more)
+        self.run("cert", "create", self.certs, f"--hosts={self.host}", *more)
 
     def use_tls_in_clients(self):
         self.ca_file = os.path.join(self.certs, "ca.crt")
@@ -105,12 +111,14 @@ class Cluster:
             *self.flags,
         ]
         if self.has_sql:
-            command.insert(1, f"--listen-sql=127.0.0.1:{self.sql_ports[i]}")
+            command.insert(1, f"--listen-sql={self.host}:{self.sql_ports[i]}")
         if self.count > 1:
             command.extend(self.peer_flags(i))
+        variables = {"TIDEMARK_INSECURE": "true"} if self.insecure else {}
+        variables |= self.variables.get(i, {})
         with open(self.log(i), "ab") as log:
             self.processes[i] = subprocess.Popen(self.launcher(i) + command, stdout=log, stderr=log,
-                                                 env=os.environ | self.variables.get(i, {}))
+                                                 env=os.environ | variables)
 
     def stop(self, i, number):
         process = self.processes[i]

@@ -588,19 +588,24 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
     note_shared_addresses(cli, nodes, count);
 }
 
+static enum err_code ask_verdict(struct cli *cli, bool *healthy, struct err *e)
+{
+    ProtobufCMessage *message = NULL;
+    enum err_code code =
+        cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/CheckNode",
+                       &tidemark__v1__check_node_response__descriptor, &message, e);
+    if (code == ERR_OK) {
+        *healthy = ((Tidemark__V1__CheckNodeResponse *)message)->healthy != 0;
+        protobuf_c_message_free_unpacked(message, NULL);
+    }
+    return code;
+}
+
 /* Prints only whether the node is healthy. Used for --check without credentials when the node
- * requires a login. */
-static enum cli_exit show_verdict(struct cli *cli)
+ * requires a login, or serves only loopback. */
+static enum cli_exit show_verdict(struct cli *cli, bool healthy)
 {
     static const char *const columns[] = {"healthy"};
-    ProtobufCMessage *message = NULL;
-    struct err e = {0};
-    if (cluster_ask_at(cli->cluster, 0, "/tidemark.v1.Admin/CheckNode",
-                       &tidemark__v1__check_node_response__descriptor, &message, &e) != ERR_OK) {
-        return cli_fail(cli, &e);
-    }
-    bool healthy = ((Tidemark__V1__CheckNodeResponse *)message)->healthy != 0;
-    protobuf_c_message_free_unpacked(message, NULL);
     struct record_writer *w = cli_single(cli, columns, 1);
     record_bool(w, healthy);
     record_close(w);
@@ -615,10 +620,16 @@ static enum cli_exit show(struct cli *cli)
     struct err e = {0};
     bool local = flag_switch(cli->flags, "local");
     enum err_code code = ask(cli, &a, local, &e);
-    if (local && flag_switch(cli->flags, "check") && cli->credentials.authorization[0] == '\0' &&
-        (code == ERR_PERMISSION || (code == ERR_OK && a.local->has_users))) {
-        release(&a);
-        return show_verdict(cli);
+    bool needs_login = code == ERR_PERMISSION || (local && code == ERR_OK && a.local->has_users);
+    if (cli->is_probe && cli->credentials.authorization[0] == '\0' &&
+        (needs_login || code == ERR_UNAVAILABLE)) {
+        bool verdict = false;
+        struct err why = {0};
+        bool has_verdict = ask_verdict(cli, &verdict, &why) == ERR_OK;
+        if (has_verdict || needs_login) {
+            release(&a);
+            return has_verdict ? show_verdict(cli, verdict) : cli_fail(cli, &why);
+        }
     }
     if (code == ERR_PERMISSION) {
         return cli_fail(cli, &e);
@@ -663,6 +674,7 @@ static enum cli_exit run_status(struct cli *cli)
     if (watches && flag_switch(cli->flags, "check")) {
         return cli_usage(cli, "--check cannot be combined with --watch, which never exits");
     }
+    cli->is_probe = flag_switch(cli->flags, "check") && flag_switch(cli->flags, "local");
     struct cluster *cluster = cli_cluster(cli, &exit);
     if (cluster == NULL) {
         return exit;

@@ -485,7 +485,7 @@ class Secured(Journey, Console):
     @classmethod
     def setUpClass(cls):
         cls.nodes = cls.enterClassContext(SqlCluster(
-            PROGRAMS, 3, ["--tls-mode=optional"], tls=True, password=PASSWORD))
+            PROGRAMS, 3, ["--tls-mode=optional", "--insecure"], tls=True, password=PASSWORD))
         cls.nodes.write_lines("fleet", demo_load.lines_at(LONG_AGO))
 
     def setUp(self):

@@ -282,7 +282,6 @@ class Balance(Case):
 class TwoPaths(Case):
     """Lines go to a plain table by the fast path, and to one with a check by SQL's writer.
     docs/reference/line-values.md lists the differences that the last tests permit."""
-    OPTIONS = dict(flags=["--metrics-names=off"])
 
     def create(self, definition):
         self.tables = [f"{self._testMethodName[5:40]}_{path}" for path in ("fast", "sql")]
@@ -295,17 +294,6 @@ class TwoPaths(Case):
         return [(self.post("/write?db=defaultdb&precision=s", lines.replace("@", table)).status,
                  sorted(self.rows(f"SELECT * FROM {table}"), key=str), self.account(table))
                 for table in self.tables]
-
-    def test_the_metrics_name_no_view_and_no_slot(self):
-        self.sql.execute("CREATE TABLE secret (ts timestamptz PRIMARY KEY)")
-        self.sql.execute("CREATE MATERIALIZED VIEW secret_1h AS "
-                         "SELECT time_bucket('1 hour', ts), count(*) FROM secret GROUP BY 1")
-        self.sql.execute("ALTER SYSTEM SET wal_level = logical")
-        self.sql.execute("SELECT pg_create_logical_replication_slot('secret', 'json')")
-        text = web.get(self.nodes.https[0], "/metrics").check().text
-        self.assertRegex(text, r'tidemark_view_size_bytes\{view="\d+"}')
-        self.assertIn('tidemark_slot_retained_bytes{slot="1"}', text)
-        self.assertNotIn("secret", text)
 
     def line(self):
         pick = self.random.choice

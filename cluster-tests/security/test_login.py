@@ -300,7 +300,6 @@ class Lifecycle(unittest.TestCase):
         c.start_with_admin()
         self.assertIn("passwords do not protect it", c.run("status").stderr)
         node = (c.await_leader() + 1) % 3
-        c.wait_for_log(node, "peer-port-open")
         c.stop(node, signal.SIGTERM)
         c.flags = [f"--admin-password-file={c.file('new', 'found')}", "--reset-admin-password",
                    "--metrics-without-login"]

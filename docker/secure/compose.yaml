@@ -10,6 +10,7 @@ x-secure: &secure
     secrets:
       condition: service_completed_successfully
   environment:
+    TIDEMARK_INSECURE: "false"
     TIDEMARK_CERTS_DIR: /etc/tidemark/secrets
     TIDEMARK_ADMIN_PASSWORD_FILE: /etc/tidemark/secrets/admin-password
     # For the client inside a container.

@@ -26,6 +26,7 @@ x-node: &node
     nofile: {soft: 16384, hard: 16384}
 
 x-environment: &environment
+  TIDEMARK_INSECURE: "true"
   TIDEMARK_DRAIN_LIMIT: 30s
   TIDEMARK_MEMORY: ${TIDEMARK_MEMORY:-1GiB}
   TIDEMARK_LISTEN_THANOS: 0.0.0.0:10901

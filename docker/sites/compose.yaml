@@ -22,6 +22,7 @@ x-node: &node
     driver: json-file
     options: {max-size: 10m, max-file: "3"}
   environment:
+    TIDEMARK_INSECURE: "true"
     TIDEMARK_DRAIN_LIMIT: 30s
     TIDEMARK_MEMORY: ${TIDEMARK_MEMORY:-1GiB}
 

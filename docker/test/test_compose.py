@@ -3,7 +3,7 @@
 """Three containers from docker/compose.yaml, under a load of rows: the leader is
 killed, paused, cut off, stopped; then all are made anew on the old volumes.
 Every row that was acknowledged must be there, and rows must go on meanwhile.
-Then docker/secure/compose.yaml starts with the same image.
+Then docker/secure/compose.yaml starts with the same image, and so does a standalone container.
 
     docker/test/test_compose.py --programs build/dev/bin [--full] [--limit SECONDS]
 
@@ -586,6 +586,8 @@ def play_secure(cluster, folder):
          lambda: inside("tidemark", "status", "--check", check=False).returncode == 0)
     inside(*cluster.inspect("n1")["Config"]["Healthcheck"]["Test"][1:])
     check_memory(cluster, "n1")
+    if "insecure = false" not in inside("tidemarkd", "--print-config").stdout:
+        raise Failure("the secure cluster has inherited --insecure")
     files = inside("ls", "/etc/tidemark/secrets").stdout.split()
     if files != ["admin-password", "ca.crt", "node.crt", "node.key"]:
         raise Failure(f"a node sees the files {files}")
@@ -605,6 +607,41 @@ def play_secure(cluster, folder):
         "tidemark", "status", "--local", check=False).stderr)
     say("the secure cluster requires TLS and a login, and reloads a renewed certificate")
     docker("rm", "-f", *cluster.made("container"))
+
+
+def play_standalone(cluster, folder):
+    """The image generates a password for a new volume, and keeps an open node's volume closed."""
+    label = f"--label=com.docker.compose.project={cluster.project}"
+    cluster.client_flags = []
+
+    def start(volume, *flags):
+        for old in cluster.made("container"):
+            docker("rm", "-f", old)
+        volume = docker("volume", "create", label, f"{cluster.project}-{volume}").stdout.strip()
+        node = docker("run", "-d", label, "-v", f"{volume}:/var/lib/tidemark", "-p",
+                      f"127.0.0.1:{cluster.ports['n1']}:7070", cluster.image, *flags).stdout.strip()
+        check = json.loads(docker("inspect", node).stdout)[0]["Config"]["Healthcheck"]["Test"][1:]
+        wait("the health check", UP_SECONDS,
+             lambda: docker("exec", node, *check, check=False).returncode == 0)
+        docker("exec", node, "tidemark", "db", "list")
+        return docker("exec", node, "cat", "admin-password", check=False).stdout
+
+    def expect_refusal(text):
+        said = cluster.client("db", "list", "--timeout=2s", check=False).stderr
+        if text not in said:
+            raise Failure(f"a client without a login was told: {said}")
+
+    (folder / "generated").write_text(start("new"))
+    expect_refusal("log in")
+    if start("new") != (folder / "generated").read_text():
+        raise Failure("the second start has changed the password")
+    cluster.client("db", "list", "--user=admin", f"--password-file={folder}/generated")
+    start("open", "--insecure")
+    cluster.client("db", "list")
+    if start("open"):
+        raise Failure("a volume with data has got a password")
+    expect_refusal("--insecure")
+    say("a standalone container generates a password once, and serves no stranger without one")
 
 
 def interrupted(number, _frame):
@@ -632,6 +669,7 @@ def main():
             if full:
                 play_prometheus(cluster)
             play_secure(cluster, pathlib.Path(folder))
+            play_standalone(cluster, pathlib.Path(folder))
         except Failure as failure:
             signal.alarm(0)
             say(f"FAILED: {failure}")

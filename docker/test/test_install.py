@@ -70,6 +70,9 @@ class Container:
     def start_node(self, unit):
         """Runs the unit's command as the unit's user. The container has no systemd."""
         keys = dict(re.findall(r"^(\w+)=(.*)$", self.sh(f"cat {unit}").stdout, re.MULTILINE))
+        for name in keys["StateDirectory"].split():
+            self.sh(f"install -d -o {keys['User']} -g {keys['Group']} "
+                    f"-m {keys['StateDirectoryMode']} /var/lib/{name}")
         docker("exec", "-d", "-u", keys["User"], "-w", keys["WorkingDirectory"], self.name,
                "sh", "-c", f"{keys['ExecStart']} 2>/tmp/node.log & echo $! >/tmp/node.pid; "
                "wait $!; echo $? >/tmp/node.exit")
@@ -167,6 +170,7 @@ def use_package(c):
     c.start_node(unit)
     c.import_rows()
     c.expect_rows()
+    c.expect("runuser -u nobody -- tidemark db list 2>&1 | grep -c 'log in with'", "1")
     c.stop_node()
 
     say("an upgrade and a removal keep the configuration, and a purge keeps the data")

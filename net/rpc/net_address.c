@@ -65,6 +65,28 @@ bool net_address_numeric(const struct net_address *a, struct sockaddr_storage *o
     return false;
 }
 
+bool net_address_host_is_loopback(const char *host)
+{
+    enum { MAPPED_V4_OFFSET = 12 };
+    struct in_addr v4;
+    struct in6_addr v6;
+    if (inet_pton(AF_INET, host, &v4) == 1) {
+        return ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+    }
+    if (inet_pton(AF_INET6, host, &v6) == 1) {
+        /* A socket on [::] shows an IPv4 client as ::ffff:127.0.0.1. */
+        return IN6_IS_ADDR_LOOPBACK(&v6) ||
+               (IN6_IS_ADDR_V4MAPPED(&v6) && v6.s6_addr[MAPPED_V4_OFFSET] == IN_LOOPBACKNET);
+    }
+    return strcmp(host, "localhost") == 0;
+}
+
+bool net_address_is_loopback(const char *text)
+{
+    struct net_address a = {0};
+    return net_address_parse(text, &a, NULL) == ERR_OK && net_address_host_is_loopback(a.host);
+}
+
 void net_address_format(const struct sockaddr *sa, char dst[NET_ADDRESS_TEXT_SIZE])
 {
     char host[INET6_ADDRSTRLEN] = "";

@@ -23,6 +23,10 @@ MUST_CHECK enum err_code net_address_parse(const char *text, struct net_address 
 /* Converts an IP address to a sockaddr. Returns false if the host is a name that needs
  * resolving. */
 bool net_address_numeric(const struct net_address *a, struct sockaddr_storage *out);
+/* Whether "host:port" names this machine's loopback interface, by an IP address or as localhost. */
+bool net_address_is_loopback(const char *text);
+/* Whether a host without a port does. */
+bool net_address_host_is_loopback(const char *host);
 /* Formats an IP address and port, or "?" for another address family. */
 void net_address_format(const struct sockaddr *sa, char dst[NET_ADDRESS_TEXT_SIZE]);
 

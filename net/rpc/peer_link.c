@@ -144,6 +144,66 @@ static void refuse_duplicate(struct peer_link *link)
     finish(link, "a connection exists already");
 }
 
+/* --- links without a certificate --- */
+
+/* Returns why the link may not exist, or NULL. Both nodes log the text. */
+static const char *plain_refusal(const struct peer_link *link)
+{
+    enum peer_plain plain = link->net->plain;
+    if (link->conn.tls.session != NULL || plain == PEER_PLAIN_ANY) {
+        return NULL;
+    }
+    if (plain == PEER_PLAIN_NONE) {
+        return "a cluster with users admits no peer without a certificate; start all nodes with "
+               "--certs-dir, or all with --insecure";
+    }
+    return net_address_is_loopback(link->conn.peer)
+               ? NULL
+               : "a peer beyond loopback needs a certificate; start all nodes with --certs-dir, or "
+                 "all with --insecure";
+}
+
+/* Returns true if it has ended the link. The other side learns only the reason. */
+static bool refuse_plain(struct peer_link *link)
+{
+    struct peer_net *n = link->net;
+    const char *reason = plain_refusal(link);
+    if (reason == NULL) {
+        return false;
+    }
+    if (log_news_take(&n->news, now_ms(link), 0, reason)) {
+        log_warn(n->options.log, "rpc", "peer-refused", "address=%s reason=\"%s\"", link->conn.peer,
+                 reason);
+    }
+    if (link->target != NULL) {
+        link->target->slow = true;
+    }
+    if (link->state != LINK_AWAIT_HELLO) {
+        peer_link_end(link, reason);
+        return true;
+    }
+    struct peer_welcome w = {0};
+    (void)snprintf(w.refusal.reason, sizeof w.refusal.reason, "%s", reason);
+    say_welcome(link, &w);
+    finish(link, reason);
+    return true;
+}
+
+void peer_net_limit_plain(struct peer_net *n, enum peer_plain plain)
+{
+    if (n->plain == plain) {
+        return;
+    }
+    n->plain = plain;
+    struct peer_link *link = LIST_FIRST(&n->links);
+    while (link != NULL) {
+        /* A link in these states is judged when it connects, or when its Hello arrives. */
+        bool is_early = link->state == LINK_DIALING || link->state == LINK_AWAIT_HELLO;
+        /* down() may end any other link, so start again. */
+        link = !is_early && refuse_plain(link) ? LIST_FIRST(&n->links) : LIST_NEXT(link, entry);
+    }
+}
+
 /* --- the owner's decision --- */
 
 static bool is_self(const struct peer_net *n, const struct peer_hello *h)
@@ -234,9 +294,9 @@ static void on_hello(struct peer_link *link, struct bytes message)
     struct err e;
     if (peer_hello_decode(message, &hello, &e) != ERR_OK) {
         end_bad(link, e.text);
-        return;
+    } else if (!refuse_plain(link)) {
+        judge(link, &hello);
     }
-    judge(link, &hello);
 }
 
 /* Answers the peer's request for the nonce of an earlier start of this node. */
@@ -409,6 +469,9 @@ static void on_read(struct net_conn *conn, struct bytes input)
 static void on_connected(struct net_conn *conn)
 {
     struct peer_link *link = (struct peer_link *)conn;
+    if (refuse_plain(link)) {
+        return;
+    }
     set_state(link, LINK_AWAIT_WELCOME);
     say_hello(link, &link->net->hello);
 }

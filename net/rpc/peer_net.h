@@ -67,6 +67,9 @@ struct peer_events {
     uint64_t (*nonce_of)(void *context, uint64_t start_counter);
 };
 
+/* Which peers may have a link without TLS, and so without a certificate. */
+enum peer_plain { PEER_PLAIN_ANY, PEER_PLAIN_LOOPBACK, PEER_PLAIN_NONE };
+
 /* In the comments below, "0: n" means that 0 selects the default n. */
 struct peer_net_options {
     struct uv_loop_s *loop;
@@ -117,6 +120,10 @@ uint16_t peer_net_port(const struct peer_net *n);
 
 /* Sets the Hello for future handshakes. Established links are not affected. */
 void peer_net_set_hello(struct peer_net *n, const struct peer_hello *hello);
+
+/* Ends the links that 'plain' excludes, and refuses such links from now on, in both directions.
+ * Until the first call, it is PEER_PLAIN_ANY. */
+void peer_net_limit_plain(struct peer_net *n, enum peer_plain plain);
 
 /* Maintains a link to the node at "host:port" until peer_net_forget(). Repeating an address is
  * harmless. An address that rejects this node, or is its own, is retried slowly. ERR_INVALID: the

@@ -100,6 +100,7 @@ struct peer_net {
         options; /* with defaults filled in; 'events' is still borrowed from the caller */
     struct peer_hello hello; /* this node's identity */
     struct log_news news;    /* limits repeated log messages about rejections */
+    enum peer_plain plain;
     struct random random;
     struct net_loop loop;
     struct net_listener listener;

@@ -64,3 +64,9 @@ enum err_code access_gate_check(struct access_gate *g, const struct member *m, b
     access_unref(a);
     return access_gate_judge(g, &facts, stale, e);
 }
+
+void access_gate_update(struct access_gate *g, const struct member *m)
+{
+    enum err_code code = access_gate_check(g, m, false, NULL);
+    (void)code;
+}

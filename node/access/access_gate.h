@@ -23,6 +23,11 @@
 /* A leader that is cut off takes up to 2 s to notice, so no node serves for more than 10 s. */
 enum { ACCESS_STALE_MS_MAX = 8000 };
 
+/* The refusal of a client beyond loopback. It is temporary, so that collectors keep their data. */
+#define ACCESS_OUTSIDER_TEXT                                                                       \
+    "this node has no users, so it serves only clients on loopback; retry when its operator has "  \
+    "created a user or has started it with --insecure"
+
 struct member;
 
 /* The state of the access gate. Initialize it with zeros. */
@@ -53,6 +58,8 @@ MUST_CHECK enum err_code access_gate_check(struct access_gate *g, const struct m
                                            bool stale, struct err *e);
 MUST_CHECK enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_facts *f,
                                            bool stale, struct err *e);
+/* Brings the gate up to date, as a check does. */
+void access_gate_update(struct access_gate *g, const struct member *m);
 /* As of the last check: clients need a login, or will as soon as the gate opens. */
 bool access_gate_expects_users(const struct access_gate *g);
 

@@ -27,18 +27,22 @@ struct user_report {
     uint64_t next_ms;
 };
 
+bool user_report_is_stored(struct io *io, const char *dir)
+{
+    char path[IO_PATH_MAX];
+    bool exists = false;
+    /* If the directory cannot be read, the node does not start anyway. */
+    return io_join(path, dir, USER_REPORT_FILE, NULL) == ERR_OK &&
+           io_exists(io, path, &exists, NULL) == ERR_OK && exists;
+}
+
 struct user_report *user_report_open(struct io *io, const struct log *log, const char *dir,
                                      struct access_gate *gate)
 {
     struct user_report *r = mem_zalloc(sizeof *r);
     *r = (struct user_report){.io = io, .log = log, .dir = dir, .gate = gate};
-    char path[IO_PATH_MAX];
-    bool exists = false;
-    /* If the directory cannot be read, the node does not start anyway. */
-    if (dir != NULL && io_join(path, dir, USER_REPORT_FILE, NULL) == ERR_OK &&
-        io_exists(io, path, &exists, NULL) == ERR_OK && exists) {
-        gate->users_reported = true;
-    }
+    bool exists = dir != NULL && user_report_is_stored(io, dir);
+    gate->users_reported = gate->users_reported || exists;
     r->stored = exists || dir == NULL;
     return r;
 }

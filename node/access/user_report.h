@@ -16,6 +16,9 @@
 
 struct user_report;
 
+/* Whether the data directory 'dir' has USER_REPORT_FILE, with blocking I/O. */
+bool user_report_is_stored(struct io *io, const char *dir);
+
 /* Checks whether USER_REPORT_FILE exists, with blocking I/O. Borrows 'dir' and 'gate'. With a NULL
  * 'dir', no file is used. */
 struct user_report *user_report_open(struct io *io, const struct log *log, const char *dir,

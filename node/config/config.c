@@ -573,8 +573,7 @@ enum err_code config_load(const struct config_input *input, struct config *out, 
 static bool is_beyond_loopback(const char *address)
 {
     struct net_address a;
-    return net_address_parse(address, &a, NULL) == ERR_OK && strncmp(a.host, "127.", 4) != 0 &&
-           strcmp(a.host, "::1") != 0 && strcmp(a.host, "localhost") != 0;
+    return net_address_parse(address, &a, NULL) == ERR_OK && !net_address_host_is_loopback(a.host);
 }
 
 static bool is_reachable_from_elsewhere(const char *address)

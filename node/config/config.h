@@ -22,7 +22,7 @@
 #include "wal/wal.h"
 
 enum {
-    CONFIG_OPTIONS_MAX = 64,
+    CONFIG_OPTIONS_MAX = 80,
     CONFIG_HOSTS_SIZE = 2 * LIMIT_KIB,
     CONFIG_FILE_SIZE_MAX = 256 * LIMIT_KIB,
     CONFIG_TEST_SEGMENT_SIZE_MIN = 64 * LIMIT_KIB, /* the minimum with --test-small-segments */
@@ -66,7 +66,6 @@ struct config {
     char server_certs_dir[IO_PATH_MAX]; /* "": clients get the certificate of certs_dir */
     enum config_tls_mode tls_mode;
     enum config_switch console;
-    enum config_switch metrics_names;
 
     char listen_thanos[LIMIT_ADDRESS_SIZE_MAX + 1]; /* an address or "off" */
     char thanos_database[IO_PATH_MAX];
@@ -77,8 +76,10 @@ struct config {
     /* http_hosts plus the node's own addresses. */
     char own_hosts[CONFIG_HOSTS_SIZE + 3 * (LIMIT_ADDRESS_SIZE_MAX + 1)];
 
-    char admin_password_file[IO_PATH_MAX]; /* "" for none */
+    char admin_password_file[IO_PATH_MAX];     /* "" for none */
+    char generated_password_file[IO_PATH_MAX]; /* "" for none */
     bool reset_admin_password;
+    bool insecure;
     bool metrics_without_login;
 
     uint64_t memory_size;    /* the memory budget in bytes; 0: what the process may use */

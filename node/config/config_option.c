@@ -94,6 +94,13 @@ static const struct config_option options[] = {
      .value_help = "FILE",
      .help = "if the cluster has no users, create the user admin with the password in this file "
              "before any client is served"},
+    {"generated-password-file", OPTION_TEXT, FIELD(generated_password_file),
+     .fallback_help = "none", .value_help = "FILE", .exact_variable = true,
+     .help = "like admin-password-file, but a standalone node with a new data directory writes a "
+             "random password to this file; ignored with peers, admin-password-file or insecure"},
+    {"insecure", OPTION_SWITCH, FIELD(insecure), .fallback = "false", .exact_variable = true,
+     .help = "serve clients beyond loopback although the cluster has no users, and admit peers "
+             "without a certificate from anywhere, although it may have users"},
     {"reset-admin-password", OPTION_SWITCH, FIELD(reset_admin_password), .fallback = "false",
      .help = "give the user admin the password in admin-password-file and all privileges, even if "
              "the cluster has users",
@@ -115,9 +122,6 @@ static const struct config_option options[] = {
      .exact_variable = true},
     {"metrics-without-login", OPTION_SWITCH, FIELD(metrics_without_login), .fallback = "false",
      .help = "serve /metrics to anyone, even if the cluster has users"},
-    {"metrics-names", OPTION_CHOICE, FIELD(metrics_names), .choices = switch_states,
-     .fallback = "on", .exact_variable = true,
-     .help = "whether /metrics, which every user can read, names tables, views and slots"},
     {"log-level", OPTION_CHOICE, FIELD(log_level), .choices = log_levels, .fallback = "info",
      .help = "the lowest level of log lines to print", .heading = "Logging and alerts"},
     {"log-format", OPTION_CHOICE, FIELD(log_format), .choices = log_formats, .fallback = "text",

@@ -9,13 +9,13 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "base/scram.h"
 #include "base/version.h"
-#include "io/secret_file.h"
 #include "node/disk/salvage.h"
 #include "node/disk/start_count.h"
 #include "node/host/host_internal.h"
 #include "node/host/host_limits.h"
+#include "node/host/host_password.h"
+#include "node/host/host_peers.h"
 #include "proto/cluster_version.h"
 #include "s3/s3_credentials.h"
 
@@ -128,6 +128,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .archive_dir = c->archive_dir,
         .archive_stores = &h->archive_stores.stores,
         .archive_command_allowed = c->allow_archive_command,
+        .users_end_links = host_peers_need_no_users(c),
         .seed = io_entropy_u64(h->options->io),
     };
     if (c->object_store[0] != '\0') {
@@ -187,25 +188,12 @@ static enum err_code fail_to_listen(struct err *e, const char *whom)
             : "check the --listen-* options");
 }
 
-static enum err_code read_admin_password(const struct host *h, struct scram_verifier *out,
-                                         struct err *e)
-{
-    char password[SECRET_FILE_SIZE_MAX + 1];
-    enum err_code code =
-        secret_file_read(h->options->io, h->options->config->admin_password_file, password, e);
-    if (code == ERR_OK) {
-        code = scram_verifier_make(bytes_str(password), out, e);
-    }
-    secret_wipe(password, sizeof password);
-    return code == ERR_OK ? ERR_OK : err_wrap(e, "--admin-password-file");
-}
-
 static enum err_code open_service(struct host *h, struct err *e)
 {
     const struct config *c = h->options->config;
     struct scram_verifier admin;
-    bool has_admin = c->admin_password_file[0] != '\0';
-    if (has_admin && read_admin_password(h, &admin, e) != ERR_OK) {
+    bool has_admin = false;
+    if (host_password_find(c, h->options->io, h->options->log, &has_admin, &admin, e) != ERR_OK) {
         return e->code;
     }
     struct service_options options = {
@@ -239,7 +227,7 @@ static enum err_code open_service(struct host *h, struct err *e)
         .exposed = config_is_exposed(c),
         .metrics_without_login = c->metrics_without_login,
         .without_console = c->console == CONFIG_OFF,
-        .hides_metrics_names = c->metrics_names == CONFIG_OFF,
+        .insecure = c->insecure,
         .admin_verifier = has_admin ? &admin : NULL,
         .reset_admin = c->reset_admin_password,
         .receivers = &c->receivers,
@@ -318,6 +306,7 @@ static enum err_code run_member(struct host *h, struct err *e)
     open_member(h, &ops);
     service_set_start_count(h->service, h->start_count);
     service_start(h->service, h->member);
+    host_loop_limit_peers(h);
     if (h->asked_to_stop) {
         host_loop_begin_stop(h);
     }

@@ -69,6 +69,9 @@ uint64_t host_thread_processor_us(void);
 /* Logs the event "ready" when the readiness checks first pass. */
 void host_announce_if_ready(struct host *h);
 
+/* Applies the rule of host_peers.h to the links. Call it whenever the first user may have come. */
+void host_loop_limit_peers(struct host *h);
+
 void host_loop_open_signals(struct host *h);
 /* From now on, the loop ticks the member. It stops when the member has stopped. */
 void host_loop_open_turns(struct host *h);

@@ -8,8 +8,11 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "node/host/host_internal.h"
+#include "node/host/host_peers.h"
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/commit/member_memory.h"
+#include "node/member/member_stop.h"
+#include "node/service/access/service_access.h"
 
 enum {
     HUNG_DISK_GRACE_MS = 3000,
@@ -222,12 +225,31 @@ const struct peer_events host_loop_net_events = {
 
 /* --- event loop iterations --- */
 
+void host_loop_limit_peers(struct host *h)
+{
+    if (h->net != NULL) {
+        peer_net_limit_plain(
+            h->net, host_peers_plain(h->options->config, service_expects_users(h->service)));
+    }
+}
+
+static void watch_voters(struct host *h)
+{
+    struct err e;
+    if (member_state(h->member) < MEMBER_STOPPING &&
+        host_peers_check_voters(h->options->config, h->member, service_expects_users(h->service),
+                                &e) != ERR_OK) {
+        member_fail(h->member, "%s", e.text);
+    }
+}
+
 void host_loop_take_finished(void *context)
 {
     struct host *h = context;
     member_time(h->member, now_ms(h));
     struct job *finished = host_lanes_take(h->lanes);
     service_review_rights(h->service);
+    host_loop_limit_peers(h);
     for (struct job *job = finished, *next; job != NULL; job = next) {
         next = job->next;
         h->jobs_out--;
@@ -331,6 +353,8 @@ static void on_timer(uv_timer_t *timer)
     watch_certificates(h);
     member_tick(h->member, now_ms(h));
     service_tick(h->service);
+    host_loop_limit_peers(h);
+    watch_voters(h);
     host_announce_if_ready(h);
     end_if_hung(h);
 }

@@ -27,6 +27,7 @@
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
 #include "node/host/host_limits.h"
+#include "node/host/host_peers.h"
 #include "node/service/alerting.h"
 #include "node/service/process_stats.h"
 #include "promql/promql_api.h"
@@ -209,7 +210,8 @@ static int open_and_run(const struct host_program *program, const struct config 
     struct io *io = program->io;
     struct err e;
     if (private_tmp_refuse(config->data_dir, &e) != ERR_OK ||
-        private_tmp_refuse(config->archive_dir, &e) != ERR_OK) {
+        private_tmp_refuse(config->archive_dir, &e) != ERR_OK ||
+        host_peers_check_options(config, io, &e) != ERR_OK) {
         (void)fprintf(stderr, "tidemarkd: cannot start: %s\n", e.text);
         return HOST_PROGRAM_USAGE;
     }

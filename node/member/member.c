@@ -256,6 +256,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.pages_all_keys = o->pages_all_keys;
     m->options.audits_state = o->audits_state;
+    m->options.users_end_links = o->users_end_links;
     m->options.part_size = o->part_size != 0 ? o->part_size : COMMAND_PART_SIZE_MAX;
     m->options.series_budget = o->series_budget;
     m->options.rows_size_max = o->rows_size_max != 0 ? o->rows_size_max : UINT64_MAX;

@@ -102,6 +102,8 @@ struct member_options {
     const char *archive_dir;                    /* NULL or "": none */
     const struct object_stores *archive_stores; /* borrowed; set if archive_dir is a URL */
     bool archive_command_allowed;
+    /* The host links peers without a certificate, but only while the cluster has no users. */
+    bool users_end_links;
     bool audits_state;   /* for tests: state_audit() follows each entry */
     bool pages_all_keys; /* for tests: small indexes are paged too */
     struct member_tier_options tier;

@@ -4,6 +4,8 @@
 
 #include "base/text/quote.h"
 #include "node/member/member_internal.h"
+#include "proto/table_steps.h"
+#include "tsdb/access/access_change.h"
 #include "tsdb/access/command_rights.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/settings/settings.h"
@@ -68,6 +70,36 @@ static void log_command(const struct member *m, const struct access *a, struct a
     catalog_unref(catalog);
 }
 
+static bool changes_create_user(struct bytes body)
+{
+    struct cursor c = cursor_of(body);
+    struct access_change change;
+    while (c.size > 0 && access_change_next(&c, &change, NULL) == ERR_OK) {
+        if (change.operation == ACCESS_CREATE_USER || change.operation == ACCESS_FIRST_ADMIN ||
+            change.operation == ACCESS_RESET_ADMIN) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool command_creates_user(const struct command *command)
+{
+    if (command->kind != COMMAND_TRANSACTION) {
+        return command->kind == COMMAND_ACCESS && changes_create_user(command->body);
+    }
+    struct cursor c = cursor_of(command->body);
+    struct step step;
+    struct definition_step d;
+    while (c.size > 0 && transaction_next_step(&c, &step, NULL) == ERR_OK) {
+        if (step.kind == STEP_DEFINITION && definition_step_read(step.body, &d, NULL) == ERR_OK &&
+            d.command == COMMAND_ACCESS && changes_create_user(d.body)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool member_admit_command(struct member *m, const struct command *command, struct member_request *r)
 {
     struct access *a = tsdb_access(m->db);
@@ -78,6 +110,12 @@ bool member_admit_command(struct member *m, const struct command *command, struc
          * revocation. */
         code = err_set(&e, ERR_UNAVAILABLE,
                        "the new leader is still applying earlier log entries; retry");
+    } else if (m->options.users_end_links && m->configuration.count > 1 && !access_has_users(a) &&
+               command_creates_user(command)) {
+        code = err_set(&e, ERR_STATE,
+                       "cannot create the first user: the nodes admit peers without a certificate, "
+                       "which could read all data without a login; restart them with --certs-dir "
+                       "and --tls-mode=require, or with --insecure");
     } else {
         code = command_rights_check(a, r->actor, command, &e);
     }

@@ -83,6 +83,7 @@ struct member_config {
     uint64_t log_keep;
     bool audits_state;
     bool pages_all_keys;
+    bool users_end_links;
     size_t part_size; /* a larger write is split into fragments of this size */
     size_t cache_size_max;
     uint64_t rows_size_max;

@@ -104,7 +104,6 @@ enum err_code service_open(const struct service_options *options, struct service
     s->io = options->io;
     s->tls = options->tls;
     s->account = write_account_open(s->log);
-    s->hides_metrics_names = options->hides_metrics_names;
     s->started_us = io_monotonic_us(s->io);
     s->started_wall_us = (uint64_t)io_wall_us(s->io);
     s->start = io_entropy_u64(s->io) | 1;

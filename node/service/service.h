@@ -48,9 +48,9 @@ struct service_options {
     const char *client_address;
     const char *data_dir; /* borrowed */
     bool exposed;         /* a port of the node listens beyond loopback */
+    bool insecure;        /* --insecure */
     bool metrics_without_login;
-    bool without_console;     /* disables the web console and queries over HTTP */
-    bool hides_metrics_names; /* --metrics-names off */
+    bool without_console; /* disables the web console and queries over HTTP */
     /* The password verifier for node/access/first_admin.h; NULL: none. */
     const struct scram_verifier *admin_verifier;
     bool reset_admin;

@@ -148,7 +148,7 @@ void service_account_metrics(const struct service *s, struct actor reader, struc
     size_t count = 0;
     struct write_entry *entries = write_account_list(s->account, &count);
     put_totals(out, entries, count);
-    struct access *a = s->hides_metrics_names ? NULL : member_access(s->member);
+    struct access *a = member_access(s->member);
     size_t shown = 0;
     for (size_t i = 0; a != NULL && i < count; i++) {
         if (entries[i].database[0] == '\0' || !loss_account_may_see(a, reader, &entries[i])) {

@@ -154,8 +154,7 @@ struct service {
     struct service_pause *pauses;
     struct figures_reader figures;
     size_t core_count;
-    bool hides_metrics_names; /* /metrics names no table, view or slot */
-    bool hashing;             /* a state hash is being computed */
+    bool hashing;                                          /* a state hash is being computed */
     void (*put_host_metrics)(void *host, struct buf *out); /* may be NULL */
     void *host;
     uint64_t memory_size; /* bytes of memory that this process may use; 0: unknown */
@@ -252,11 +251,11 @@ extern const struct service_method service_users_methods[];
 extern const struct service_method service_status_methods[];
 
 void service_end_streams(struct service *s);
-void service_slots_metrics(const struct service *s, struct buf *out);
+void service_slots_metrics(const struct service *s, struct actor reader, struct buf *out);
 void service_series_metrics(const struct service *s, struct buf *out);
 void service_intake_metrics(const struct service *s, struct buf *out);
 void service_protection_metrics(const struct service *s, struct buf *out);
-void service_rollup_metrics(const struct service *s, struct buf *out);
+void service_rollup_metrics(const struct service *s, struct actor reader, struct buf *out);
 /* Handles an AlterTableRequest that sets a materialized view's retention. Returns false for any
  * other request, which the caller must then handle. */
 bool service_take_view_retention(struct service *s, struct grpc_call *grpc, struct bytes message);

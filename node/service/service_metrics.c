@@ -732,11 +732,11 @@ void service_put_metrics(const struct figures *f, struct actor reader, struct bu
     put_backup(out, s->member);
     service_protection_metrics(s, out);
     put_tier(out, s->member);
-    service_slots_metrics(s, out);
+    service_slots_metrics(s, reader, out);
     service_series_metrics(s, out);
     service_intake_metrics(s, out);
     service_account_metrics(s, reader, out);
-    service_rollup_metrics(s, out);
+    service_rollup_metrics(s, reader, out);
     alerting_put_metrics(s->alerting, out);
 }
 

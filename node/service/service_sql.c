@@ -73,6 +73,7 @@ enum err_code service_sql_open(struct service *s, const struct service_options *
         .account = s->account,
         .throttle = s->access.throttle,
         .gate = &s->access.gate,
+        .insecure = options->insecure,
     });
     if (options->sql_address == NULL) {
         return ERR_OK;

@@ -4,6 +4,7 @@
  * An unknown user goes through the same exchange as a known one, and gets the same error. */
 #include <stdio.h>
 
+#include "node/access/access_gate.h"
 #include "node/access/login_throttle.h"
 #include "node/sql/sql_protocol_state.h"
 #include "tsdb/access/access_limits.h"
@@ -27,6 +28,8 @@ static const struct sql_ending unconfirmed = {
     "the login failed, but this node lags or has no contact with the leader",
     "The node may have missed a new user, password or token. Check the login, or use another "
     "node."};
+
+static const struct sql_ending outsider = {SQLSTATE_CANNOT_CONNECT_NOW, ACCESS_OUTSIDER_TEXT, NULL};
 
 struct login {
     struct sql_protocol *protocol;
@@ -226,6 +229,8 @@ bool sql_login_run(struct sql_protocol *p, struct sql_startup_parameter *paramet
         ok = (has_token ? check_token(&l) : check_password(&l)) && check_limits(&l);
         (void)snprintf(name, LIMIT_NAME_SIZE_MAX + 1, "%s", access_actor_name(l.access, l.actor));
         parameters[(*count)++] = (struct sql_startup_parameter){"user", name};
+    } else if (p->options.needs_users) {
+        ok = refuse(p, &outsider);
     }
     access_unref(l.access);
     b->actor = ok ? l.actor : (struct actor){0};

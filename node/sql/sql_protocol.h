@@ -40,6 +40,7 @@ struct sql_protocol_options {
     struct sql_protocol_counters *counters;
     struct login_throttle *throttle; /* may be NULL */
     struct actor *actor;             /* set by the login; may be NULL */
+    bool needs_users;                /* the client is refused while the cluster has no users */
     uint32_t process_id, secret;     /* the key that the client needs for a cancel request */
 
     void *owner;

@@ -11,6 +11,7 @@
 #include "node/member/commit/member_disk_space.h"
 #include "node/member/locks/member_locks.h"
 #include "node/sql/sql_connections.h"
+#include "rpc/net_address.h"
 #include "rpc/pg_message.h"
 #include "sql/access/sql_usage.h"
 #include "sql/core/sql_activity_wire.h"
@@ -315,6 +316,8 @@ static void open_protocol(struct connection *c)
     };
     options.backend.client = sql_socket_endpoint(c->fd, true);
     options.backend.server = sql_socket_endpoint(c->fd, false);
+    options.needs_users =
+        !s->options.insecure && !net_address_host_is_loopback(options.backend.client.address);
     c->protocol = sql_protocol_open(&options);
 }
 

@@ -55,6 +55,7 @@ struct sql_server_options {
     void *owner;
     struct login_throttle *throttle; /* 'throttle' and 'gate' are borrowed */
     struct access_gate *gate;
+    bool insecure; /* without users, clients beyond loopback are served too */
 };
 
 struct sql_server_stats {

@@ -133,7 +133,8 @@ static const struct sample samples[] = {
     {"admin-password-file", {"a", "b", "c"}, false},
     {"metrics-without-login", {"true", "false", "true"}, true},
     {"console", {"off", "on", "off"}, false},
-    {"metrics-names", {"off", "on", "off"}, false},
+    {"generated-password-file", {"a", "b", "c"}, false},
+    {"insecure", {"true", "false", "true"}, true},
     {"recovery-grace", {"1s", "2s", "3s"}, false},
     {"disk-timeout", {"10s", "20s", "30s"}, false},
     {"message-size-max", {"1MiB", "2MiB", "3MiB"}, false},
@@ -684,12 +685,13 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "advertise-client = 127.0.0.1:7070 # default (listen-client)\n"
                "certs-dir =                       # default (none: no TLS)\n"
                "admin-password-file =             # default (none)\n"
+               "generated-password-file =         # default (none)\n"
+               "insecure = false                  # default\n"
                "server-certs-dir =                # default (none)\n"
                "tls-mode = require                # default\n"
                "http-hosts =                      # default (none)\n"
                "console = on                      # default\n"
                "metrics-without-login = false     # default\n"
-               "metrics-names = on                # default\n"
                "log-level = debug                 # variable TIDEMARK_LOG_LEVEL\n"
                "log-format = text                 # default\n"
                "alertmanager =                    # default (none)\n"

@@ -97,6 +97,7 @@ TEST(service_access, a_node_that_awaits_its_users_asks_a_browser_to_retry)
     struct guard_request request = {.method = "POST",
                                     .path = "/write",
                                     .rule = http_server_route_at(s->http, 0)->rule,
+                                    .peer = "127.0.0.1:1",
                                     .host = "proxy",
                                     .from_browser = true,
                                     .pass = &pass};
@@ -107,9 +108,45 @@ TEST(service_access, a_node_that_awaits_its_users_asks_a_browser_to_retry)
     close_service(s, &loop);
 }
 
-TEST(service_access, the_status_warns_of_open_ports)
+static void expect_outsider_refused(struct service *s, struct guard_request request,
+                                    const struct request_rule *rule)
+{
+    struct guard_pass pass = {0};
+    struct err why = {0};
+    request.pass = &pass;
+    request.peer = "192.0.2.1:1";
+    request.host = "192.0.2.2";
+    bool is_probe = rule->need == NEED_NOTHING;
+    EXPECT_INT(s->access.guard.admit(s, &request, &why),
+               is_probe ? GUARD_ADMIT : GUARD_UNAVAILABLE);
+    EXPECT_STR(why.text, is_probe ? "" : ACCESS_OUTSIDER_TEXT);
+}
+
+TEST(service_access, without_users_every_method_and_route_but_the_probes_refuses_an_outsider)
+{
+    struct loop loop;
+    struct service *s = open_service(&loop);
+    size_t count = 0;
+    const struct request_rule *rules = request_rules(&count);
+    for (size_t i = 0; i < count; i++) {
+        expect_outsider_refused(s, (struct guard_request){.path = rules[i].path}, &rules[i]);
+    }
+    const struct http_route *r = NULL;
+    for (size_t i = 0; (r = http_server_route_at(s->http, i)) != NULL; i++) {
+        expect_outsider_refused(
+            s, (struct guard_request){.method = r->method, .path = r->path, .rule = r->rule},
+            r->rule);
+    }
+    close_service(s, &loop);
+}
+
+TEST(service_access, the_status_tells_what_insecure_leaves_open)
 {
     struct service s = {.access = {.gate = {.caught_up = true}}};
+    s.access.exposed = true;
+    EXPECT_STR(service_access_warning(&s), "");
+    s.access.insecure = true;
+    s.access.exposed = false;
     EXPECT_STR(service_access_warning(&s), "");
     s.access.exposed = true;
     EXPECT_CONTAINS(service_access_warning(&s), "has no users");

@@ -75,7 +75,7 @@ class SqlCluster(Cluster):
     def dsn(self, node: int = 0, database: str = "defaultdb") -> str:
         tls = f"?sslmode=verify-full&sslrootcert={self.ca_file}" if self.ca_file else ""
         user = "root" if self.password is None else f"admin:{quote(self.password, safe='')}"
-        return f"postgresql://{user}@127.0.0.1:{self.sql_ports[node]}/{database}{tls}"
+        return f"postgresql://{user}@{self.host}:{self.sql_ports[node]}/{database}{tls}"
 
     def psql(self, text: str, node: int = 0, database: str = "defaultdb") -> str:
         """Runs a psql script, and returns its rows as 'a|b' lines. An error raises Failure."""

@@ -56,3 +56,18 @@ TEST(net_address, numbers_become_socket_addresses_and_back)
     REQUIRE_OK(net_address_parse("localhost:1", &name, NULL));
     EXPECT(!net_address_numeric(&name, &sa));
 }
+
+TEST(net_address, only_loopback_addresses_and_localhost_are_loopback)
+{
+    static const char *const inside[] = {"127.0.0.1:1", "127.255.0.9:1", "[::1]:1",
+                                         "[::ffff:127.0.0.1]:1", "localhost:1"};
+    static const char *const outside[] = {
+        "0.0.0.0:1", "[::]:1", "128.0.0.1:1",         "10.0.0.127:1", "127.example.com:1",
+        "?",         "",       "[::ffff:10.0.0.1]:1", "[::7f00:1]:1", "localhost.example:1"};
+    for (size_t i = 0; i < sizeof inside / sizeof inside[0]; i++) {
+        EXPECT(net_address_is_loopback(inside[i]));
+    }
+    for (size_t i = 0; i < sizeof outside / sizeof outside[0]; i++) {
+        EXPECT(!net_address_is_loopback(outside[i]));
+    }
+}

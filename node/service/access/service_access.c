@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sets up login checking for the servers, rechecks open calls when rights change, and warns about
- * unprotected ports. */
+/* Sets up login checking for the servers, rechecks open calls when rights change, and tells
+ * what --insecure leaves open. */
 #include "node/service/access/service_access.h"
 
 #include <stdio.h>
@@ -38,6 +38,7 @@ void service_access_open(struct service *s, const struct service_options *option
     x->report = user_report_open(s->io, s->log, options->data_dir, &x->gate);
     x->http_hosts = options->http_hosts;
     x->metrics_open = options->metrics_without_login;
+    x->insecure = options->insecure;
     x->exposed = options->exposed;
     x->peers_authenticated = tls_context_is_required(options->tls);
     if (options->admin_verifier != NULL) {
@@ -100,9 +101,17 @@ void service_peer_up(struct service *s, uint64_t peer_id)
     user_report_add_peer(s->access.report, peer_id);
 }
 
+bool service_expects_users(const struct service *s)
+{
+    return access_gate_expects_users(&s->access.gate);
+}
+
 const char *service_access_warning(const struct service *s)
 {
     const struct service_access *x = &s->access;
+    if (!x->insecure) {
+        return "";
+    }
     if (x->gate.users_seen) {
         return x->peers_authenticated ? "" : open_peer_port;
     }
@@ -119,20 +128,6 @@ struct certificate_expiry service_certificate_expiry(const struct service *s)
     return certificate_expiry_of(&facts, io_wall_us(s->io) / 1000000);
 }
 
-static void log_warning(struct service *s)
-{
-    const char *warning = service_access_warning(s);
-    if (warning == s->access.warned) {
-        return;
-    }
-    s->access.warned = warning;
-    if (warning == no_users) {
-        log_warn(s->log, "node", "no-users", "reason=\"%s\"", warning);
-    } else if (warning == open_peer_port) {
-        log_warn(s->log, "node", "peer-port-open", "reason=\"%s\"", warning);
-    }
-}
-
 void service_access_tick(struct service *s)
 {
     struct service_access *x = &s->access;
@@ -141,9 +136,7 @@ void service_access_tick(struct service *s)
     if (member_state(s->member) >= MEMBER_STOPPING) {
         return;
     }
-    if (access_gate_check(&x->gate, s->member, false, NULL) == ERR_OK) {
-        log_warning(s);
-    }
+    access_gate_update(&x->gate, s->member);
     if (x->reviewed != NULL && member_age_ms(s->member) > ACCESS_STALE_MS_MAX) {
         review_running(s);
     }

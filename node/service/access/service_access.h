@@ -34,9 +34,11 @@ struct service_access {
     struct access *reviewed; /* the state that the open calls were last checked against */
     const char *http_hosts;  /* as in struct service_options */
     bool metrics_open;
+    bool insecure;            /* --insecure */
     bool exposed;             /* a port listens beyond loopback */
     bool peers_authenticated; /* the peer port demands certificates */
-    const char *warned;       /* the warning that was logged last */
+    /* The earliest monotonic time to log the warning client-refused again. */
+    uint64_t refusal_next_us;
 };
 
 /* Call service_access_open() before the servers are opened, and service_access_close() after they
@@ -48,7 +50,9 @@ void service_access_tick(struct service *s);
 
 /* The member's status, but not healthy while the access gate is closed. */
 struct member_status service_member_status(struct service *s);
-/* Returns a security warning for the operator, or "" if there is none. */
+/* Whether the cluster has users, or this node has reason to expect them. */
+bool service_expects_users(const struct service *s);
+/* Returns what --insecure leaves open, for the operator, or "". */
 const char *service_access_warning(const struct service *s);
 /* A node with an expired certificate is unhealthy. It stays ready, because its peers' links and
  * clients that do not verify it still work. */

@@ -6,6 +6,7 @@
 #include "node/member/member_current.h"
 #include "node/service/service_account.h"
 #include "node/service/service_internal.h"
+#include "rpc/net_address.h"
 #include "tsdb/access/access_limits.h"
 
 /* Returns the users and rights, or NULL if the cluster has no users. The caller owns one
@@ -72,6 +73,30 @@ static enum guard_verdict refuse_host(struct service *s, struct err *why)
                : GUARD_FORBIDDEN;
 }
 
+/* Whether the client is beyond loopback, and no login would be asked of it. A node that expects
+ * users has its gate closed until it knows them. */
+static bool is_outsider(struct service *s, const char *peer)
+{
+    if (s->access.insecure || s->access.gate.users_seen || net_address_is_loopback(peer)) {
+        return false;
+    }
+    access_gate_update(&s->access.gate, s->member);
+    return !service_expects_users(s);
+}
+
+static enum guard_verdict refuse_outsider(struct service *s, const char *peer, struct err *why)
+{
+    enum { LOG_PAUSE_US = 60 * 1000 * 1000 };
+    uint64_t now_us = io_monotonic_us(s->io);
+    if (now_us >= s->access.refusal_next_us) {
+        s->access.refusal_next_us = now_us + LOG_PAUSE_US;
+        log_warn(s->log, "node", "client-refused", "address=%s reason=\"%s\"", peer,
+                 ACCESS_OUTSIDER_TEXT);
+    }
+    (void)err_set(why, ERR_UNAVAILABLE, "%s", ACCESS_OUTSIDER_TEXT);
+    return GUARD_UNAVAILABLE;
+}
+
 static enum guard_verdict check_login(const struct service *s, const struct access *a,
                                       struct actor actor, struct err *why)
 {
@@ -91,6 +116,9 @@ static enum guard_verdict admit(void *context, const struct guard_request *r, st
     }
     r->pass->rule = rule;
     r->pass->batch = rule->batch;
+    if (!is_public(s, rule) && is_outsider(s, r->peer)) {
+        return refuse_outsider(s, r->peer, why);
+    }
     if (needs_known_host(s, rule, r) &&
         known_hosts_check(s->access.http_hosts, r->host, why) != ERR_OK) {
         return refuse_host(s, why);
@@ -164,7 +192,7 @@ static enum guard_verdict review(void *context, const struct guard_pass *pass, s
 
 static bool demands_login(void *context)
 {
-    return access_gate_expects_users(&((struct service *)context)->access.gate);
+    return service_expects_users(context);
 }
 
 struct request_guard service_guard_of(struct service *s)

@@ -7,6 +7,7 @@
 #include "node/service/service_internal.h"
 #include "proto/tidemark/v1/changes.fields.h"
 #include "proto/wire_message.h"
+#include "tsdb/access/access.h"
 #include "tsdb/changes/change_log.h"
 
 /* Returns a copy of the replication slots, which the caller frees. It is never NULL. */
@@ -111,7 +112,7 @@ const struct service_method service_slots_methods[] = {
 
 /* --- metrics --- */
 
-void service_slots_metrics(const struct service *s, struct buf *out)
+void service_slots_metrics(const struct service *s, struct actor reader, struct buf *out)
 {
     static const struct {
         const char *name;
@@ -132,15 +133,15 @@ void service_slots_metrics(const struct service *s, struct buf *out)
     metrics_text_family(out, "tidemark_slots_lost", METRICS_GAUGE,
                         "Replication slots that have lost changes.");
     metrics_text_uint(out, "tidemark_slots_lost", (struct metrics_label){0}, lost);
-    for (size_t f = 0; slots->count > 0 && f < sizeof families / sizeof families[0]; f++) {
+    struct access *a = member_access(s->member);
+    bool names_slots = slots->count > 0 && a != NULL && access_is_admin(a, reader);
+    access_unref(a);
+    for (size_t f = 0; names_slots && f < sizeof families / sizeof families[0]; f++) {
         metrics_text_family(out, families[f].name, METRICS_GAUGE, families[f].help);
         for (size_t i = 0; i < slots->count; i++) {
             const struct replication_slot *slot = &slots->items[i];
             const uint64_t values[] = {slots_retained_size(slots, slot), slot->confirmed_lsn};
-            char number[24];
-            (void)snprintf(number, sizeof number, "%zu", i + 1);
-            const char *name = s->hides_metrics_names ? number : slot->name;
-            metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", name},
+            metrics_text_uint(out, families[f].name, (struct metrics_label){"slot", slot->name},
                               values[f]);
         }
     }

@@ -64,7 +64,7 @@ class PowerCuts(GuestTest):
         flags = (f"--data-dir=/var/lib/tidemark/{node.name}/data --wal-level={node.level} "
                  f"--wal-segment-size=4MiB --listen-sql=0.0.0.0:{node.port} --listen-http=off "
                  f"--listen-client=127.0.0.1:{node.port + 1} "
-                 f"--listen-peer=127.0.0.1:{node.port + 2}")
+                 f"--listen-peer=127.0.0.1:{node.port + 2} --insecure")
         clock = SLOW_CLOCK if node.level in SLOW_CLOCK_LEVELS else ""
         cls.guest.run(f"""
             mkfs.ext4 -q /dev/disk/by-id/virtio-{node.name}

@@ -94,6 +94,12 @@ class Node(UnitTest):
             tidemark status --check --timeout 2m""")
         self.assert_unprivileged(NODE)
 
+    def test_only_root_and_the_service_find_the_generated_password(self) -> None:
+        self.start_with_rows()
+        self.assertIn("log in", self.guest.run(
+            "! runuser -u nobody -- tidemark sql -e 'SELECT * FROM m' 2>&1"))
+        self.guest.run("runuser -u tidemark -- tidemark sql -e 'SELECT * FROM m'")
+
     def test_a_killed_node_restarts_with_its_rows(self) -> None:
         self.start_with_rows()
         self.kill_and_await_restart(NODE)
