@@ -85,9 +85,9 @@ if(NOT TIDEMARK_SANITIZE)
 endif()
 
 # Upgrades. Each test builds its release first, which takes minutes, so the gate runs only one.
-cluster_python_test(upgrade.0_5 upgrade/upgrade_0_5.py BUSY LONG SKIP_TEXT)
+cluster_python_test(upgrade.0_6 upgrade/upgrade_0_6.py BUSY LONG SKIP_TEXT)
 cluster_c_test(upgrade upgrade/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
-foreach(name 0_1 0_2 0_3 0_4 buckets features tiering years)
+foreach(name 0_1 0_2 0_3 0_4 0_5 buckets features tiering years)
     cluster_python_test(upgrade.${name} upgrade/upgrade_${name}.py BUSY LONG SKIP_TEXT
         LABELS cluster nightly)
 endforeach()

@@ -50,8 +50,8 @@ def rewrite_parts(cluster, database="defaultdb"):
 class UpgradeCluster(SqlCluster):
     """Its nodes begin with the programs 'old'. From then on, run() and start() use 'new'."""
 
-    def __init__(self, old, new, count=3, flags=(), password=None):
-        super().__init__(old, count, [*SMALL_LOGS, *flags], password=password)
+    def __init__(self, old, new, count=3, flags=(), password=None, tls=False):
+        super().__init__(old, count, [*SMALL_LOGS, *flags], tls, password)
         self.new = new
 
     def start_all(self):
@@ -107,6 +107,7 @@ class Load(threading.Thread):
         super().__init__(daemon=True)
         self.cluster = cluster
         self.acknowledged = []
+        self.failures = []
         self.ending = threading.Event()
         self.start()
 
@@ -115,14 +116,17 @@ class Load(threading.Thread):
         while not self.ending.wait(0.05):
             number += 1
             try:
-                if number % 2:
-                    self.cluster.psql(f"BEGIN; INSERT INTO load VALUES (to_timestamp({number}), "
-                                      f"{number}); COMMIT", number % 3)
-                else:
-                    self.cluster.write_lines("defaultdb", f"load n={number}i {number}", number % 3)
+                self.write(number, number % 3)
                 self.acknowledged.append(number)
-            except (Failure, OSError, http.client.HTTPException):
-                pass  # the node is down, or the outcome is unknown
+            except (Failure, OSError, http.client.HTTPException) as failure:
+                self.failures.append(failure)  # the node is down, or the outcome is unknown
+
+    def write(self, number, node):
+        if number % 2:
+            self.cluster.psql(f"BEGIN; INSERT INTO load VALUES (to_timestamp({number}), {number}); "
+                              "COMMIT", node)
+        else:
+            self.cluster.write_lines("defaultdb", f"load n={number}i {number}", node)
 
     def await_writes(self):
         count = len(self.acknowledged)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The steps that the upgrades from releases 0.4.0 and 0.5.0 share."""
+"""The steps that the upgrades from releases 0.4.0 to 0.6.0 share."""
 
 import contextlib
 import shutil
@@ -55,16 +55,18 @@ CONTINUOUS_QUERY = ("CREATE CONTINUOUS QUERY hourly ON plant BEGIN "
 
 class RollingUpgrade(unittest.TestCase):
     queries = BUCKETS  # whose answers never change
+    cluster_class = UpgradeCluster
+    load_class = Load
 
     def fill(self):
         self.cluster.psql(SCHEMA + Load.TABLE)
 
-    def start(self, old, new, *flags):
+    def start(self, old, new, *flags, **options):
         """Starts three nodes of the release, and makes a backup, a dump and an export with it."""
         self.old, self.new = old, new
         self.archive = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-archive-"))
-        c = self.cluster = self.enterContext(
-            UpgradeCluster(old, new, flags=[f"--archive-dir={self.archive}", *flags]))
+        c = self.cluster = self.enterContext(self.cluster_class(
+            old, new, flags=[f"--archive-dir={self.archive}", *flags], **options))
         self.fill()
         self.answers = c.psql(self.queries)
         self.change_count = 0
@@ -74,7 +76,7 @@ class RollingUpgrade(unittest.TestCase):
         self.dump = execute("pg_dump", c.dsn()).stdout
         shutil.copytree(f"{c.folder}/backup", f"{c.data(0)}/extern/b")
         self.change(1)
-        self.load = Load(c)
+        self.load = self.load_class(c)
         self.addCleanup(self.load.end)
 
     def influxql(self, text, node):
@@ -110,9 +112,12 @@ class RollingUpgrade(unittest.TestCase):
         self.cluster.psql(";".join([*VERSION_5_FEATURES, "SELECT accept_clock()"]))
         self.assertNotIn("error", self.influxql(CONTINUOUS_QUERY, 0))
 
+    def restart(self, node, programs):
+        self.cluster.restart(node, programs)
+
     def roll(self, programs, version):
         for node in range(self.cluster.count):
-            self.cluster.restart(node, programs)
+            self.restart(node, programs)
             self.load.await_writes()
         self.change(2)
         self.check(version)

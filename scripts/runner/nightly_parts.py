@@ -11,7 +11,7 @@ SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3300)
 FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 6)
 FUZZ_TARGETS_MAX = 120
 TIMEOUT_FACTOR = 60  # the time limits in the build files are those of a short run
-RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af", "2378c0f53")
+RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af", "2378c0f53", "c57b30ee6")
 
 RUN = "cluster-tests/run"
 FULL = "TIDEMARK_ROUNDS=full"
@@ -163,7 +163,7 @@ PARTS = [
              simulate(2, 120, {"--ended": 2000, "--ended --rollups": 1500,
                                "--ended --tier": 1500})]),
     Part("features", "all features together; also paired, and with a node of the last release",
-         [*build("dev", PROGRAMS), f"scripts/build-commit {RELEASES[-1]}", "sync"], [
+         [*build("dev", PROGRAMS), f"scripts/build-commit {RELEASES[4]}", "sync"], [
              features(10, 500, "--seeds 600 --all-pairs"),
              features(1, 6, "--seeds 100 --paired"), features(1, 12, "--seeds 200 --mixed")]),
     Part("soak", "three years with kills, sick nodes and a recovery; no resource may grow",

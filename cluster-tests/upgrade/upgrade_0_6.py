@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: Apache-2.0
+"""The upgrade from release 0.6.0 with real processes: upgrade_0_6.py PROGRAMS [unittest options]
+
+Clusters beyond loopback take the steps of the changelog under load, go back, and are finalized. No
+write may fail. The release's backup, dump, export and archive must give the same rows.
+"""
+
+import signal
+import threading
+import unittest
+
+from harness import WAIT_SECONDS, own_network, take_programs
+from harness.upgrade_cluster import Load, UpgradeCluster, released, rewrite_parts
+from rolling_upgrade import RollingUpgrade
+
+OLD = released("0.6.0")  # its build may need the network
+own_network.enter()
+NEW = take_programs()
+VERSION = 6
+
+
+class OutsideCluster(UpgradeCluster):
+    host = own_network.OUTSIDE
+
+    def __init__(self, *arguments, **options):
+        super().__init__(*arguments, **options)
+        self.insecure = False
+
+
+class BalancedLoad(Load):
+    """Avoids the node that is restarted, as behind a load balancer. It repeats no write."""
+
+    def __init__(self, cluster):
+        self.drained = None
+        self.writing = threading.Lock()
+        super().__init__(cluster)
+
+    def write(self, number, node):
+        with self.writing:
+            super().write(number, node if node != self.drained else (node + 1) % 3)
+
+    def drain(self, node):
+        with self.writing:
+            self.drained = node
+
+
+class Upgrade(RollingUpgrade):
+    cluster_class = OutsideCluster
+    load_class = BalancedLoad
+
+    def restart(self, node, programs):
+        self.load.drain(node)
+        self.cluster.restart(node, programs)
+        self.load.drain(None)
+
+    def upgrade(self):
+        c = self.cluster
+        self.restart(0, NEW)
+        for leader, other in ((0, 2), (2, 0)):
+            c.lead(leader)
+            self.change(other)
+            self.load.await_writes()
+        self.roll(NEW, VERSION)
+        self.roll(OLD, VERSION)
+        self.roll(NEW, VERSION)
+        c.finalize()
+        self.load.await_writes()
+        self.change(2)
+        self.check(7)
+        rewrite_parts(c)
+        self.check(7)
+        self.check_load()
+        self.assertEqual(self.load.failures, [])
+
+    def forget_then_take_the_step(self, reason):
+        """Without the step the new program does not start, and the old one still does."""
+        c = self.cluster
+        self.load.drain(0)
+        c.stop(0, signal.SIGTERM)
+        c.start(0)
+        self.assertEqual(c.processes[0].wait(WAIT_SECONDS), 2)
+        self.assertTrue(c.log_lines(0, 0, f"cannot start: .*{reason}.*--insecure"))
+        c.insecure = True  # TIDEMARK_INSECURE=true, for the old program too
+        c.start_with(0, OLD)
+        self.load.drain(None)
+
+    def test_a_secured_cluster_needs_no_step(self):
+        self.start(OLD, NEW, tls=True, password="a long one")
+        self.upgrade()
+
+    def test_an_open_cluster_gets_the_variable(self):
+        self.start(OLD, NEW)
+        self.forget_then_take_the_step("beyond loopback")
+        self.upgrade()
+        self.check_copies()
+
+    def test_a_cluster_with_users_and_without_tls_gets_the_variable(self):
+        self.start(OLD, NEW, password="a long one")
+        self.forget_then_take_the_step("with users")
+        self.roll(NEW, VERSION)
+        self.cluster.finalize()
+        self.check(7)
+        self.check_load()
+        self.assertEqual(self.load.failures, [])
+
+
+if __name__ == "__main__":
+    unittest.main()
