@@ -222,7 +222,7 @@ static void judge(struct peer_link *link, const struct peer_hello *hello)
     if (link->target != NULL) {
         link->target->id = hello->directory_id;
     }
-    if (is_self(n, hello) || !peer_may_stand(n, link)) {
+    if (is_self(n, hello) || peer_is_duplicate(n, link)) {
         refuse_duplicate(link);
         return;
     }
@@ -326,10 +326,13 @@ static void on_refused(struct peer_link *link, const struct peer_welcome *w)
     uint64_t id =
         w->has_hello ? w->hello.directory_id : (link->has_hello ? link->hello.directory_id : 0);
     struct peer_target *target = link->target;
+    bool self = w->has_hello && is_self(n, &w->hello);
+    if (w->has_hello && !self && n->options.events->answered != NULL) {
+        n->options.events->answered(n->options.context, &w->hello);
+    }
     if (target != NULL) {
         /* If the node has dialed itself, retry slowly: the name may resolve to another node
          * later. */
-        bool self = w->has_hello && is_self(n, &w->hello);
         if (id != 0) {
             target->id = id;
         }

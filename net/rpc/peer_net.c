@@ -66,17 +66,30 @@ static bool stands(const struct peer_link *link)
            (link->state == LINK_AWAIT_WELCOME && link->has_hello);
 }
 
-bool peer_may_stand(struct peer_net *n, const struct peer_link *link)
+/* Returns a connection that 'link' may not replace, or NULL. */
+static const struct peer_link *find_winner(struct peer_net *n, const struct peer_link *link)
 {
     const struct peer_link *other;
     LIST_FOREACH(other, &n->links, entry)
     {
         if (other != link && stands(other) &&
             other->hello.directory_id == link->hello.directory_id && !may_replace(n, link, other)) {
-            return false;
+            return other;
         }
     }
-    return true;
+    return NULL;
+}
+
+bool peer_may_stand(struct peer_net *n, const struct peer_link *link)
+{
+    return find_winner(n, link) == NULL;
+}
+
+bool peer_is_duplicate(struct peer_net *n, const struct peer_link *link)
+{
+    const struct peer_link *winner = find_winner(n, link);
+    return winner != NULL && winner->hello.start_counter == link->hello.start_counter &&
+           winner->hello.nonce == link->hello.nonce;
 }
 
 void peer_link_is_up(struct peer_net *n, struct peer_link *link)

@@ -21,6 +21,7 @@
  * the lower id wins; if the same side dialed both, that side keeps the first (it has found one node
  * under two addresses) and the other side the last (the first was lost there). A connection to a
  * newer run of the peer always wins. Messages in flight on the losing connection are dropped.
+ * The owner judges the Hello of every other run first, because it may come from a copy of the peer.
  *
  * Messages are FIFO per direction while a link is up and may be lost, with the link or because the
  * queue is full; never altered, duplicated or reordered.
@@ -65,6 +66,9 @@ struct peer_events {
     /* Returns the nonce that this node chose at its start number 'start_counter', or 0 if it is
      * unknown. */
     uint64_t (*nonce_of)(void *context, uint64_t start_counter);
+    /* Called when another node rejects this node's Hello, also as a duplicate, and says who it is.
+     * It must call no function of this module. May be NULL. */
+    void (*answered)(void *context, const struct peer_hello *hello);
 };
 
 /* Which peers may have a link without TLS, and so without a certificate. */

@@ -126,6 +126,8 @@ struct peer *peer_find(struct peer_net *n, uint64_t id);
 struct peer *peer_find_or_add(struct peer_net *n, uint64_t id);
 /* Whether 'link' wins against the existing connections to the same peer. */
 bool peer_may_stand(struct peer_net *n, const struct peer_link *link);
+/* Whether the link loses against another connection to the same run of its peer. */
+bool peer_is_duplicate(struct peer_net *n, const struct peer_link *link);
 /* Registers a link after its handshake. Of two links to one peer, it ends the loser, which may be
  * this link. */
 void peer_link_is_up(struct peer_net *n, struct peer_link *link);

@@ -75,6 +75,7 @@ void peer_target_link_ended(struct peer_target *t, bool refused)
 {
     t->link = NULL;
     t->failures++;
+    t->slow = t->slow && !refused; /* the node that rejected us is gone, and the next may be new */
     net_timer_start(&t->timer, next_delay(t), 0);
     if (refused && t->id != 0 && !t->moved) {
         peer_refused_dial(t->net, t->id);

@@ -23,7 +23,7 @@ struct node {
     uint64_t offer;          /* the last one */
     struct peer_hello hello; /* the last one */
     struct peer_refusal refusal;
-    unsigned hellos, ups, downs, deads, refusals;
+    unsigned hellos, ups, downs, deads, refusals, answers;
     uint64_t refused_by;
     unsigned messages;
     size_t bytes;
@@ -116,8 +116,14 @@ static inline uint64_t nonce_of(void *context, uint64_t start_counter)
     return start_counter == 7 ? 77 : 0;
 }
 
-static const struct peer_events events = {on_hello,   on_up, on_down,    on_dead,
-                                          on_message, NULL,  on_refused, nonce_of};
+static inline void on_answered(void *context, const struct peer_hello *hello)
+{
+    (void)hello;
+    ((struct node *)context)->answers++;
+}
+
+static const struct peer_events events = {on_hello, on_up,      on_down,  on_dead,    on_message,
+                                          NULL,     on_refused, nonce_of, on_answered};
 
 static inline void node_open(struct fixture *f, size_t i, const char *listen)
 {

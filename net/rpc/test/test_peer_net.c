@@ -141,6 +141,36 @@ TEST(peer_net, newer_start_replaces_the_link_of_an_older_one)
     fixture_close(f);
 }
 
+/* The copy has an older start than the linked original, or the same counter with another nonce. */
+TEST(peer_net, owner_judges_a_copy_of_a_linked_peer)
+{
+    for (uint64_t starts_behind = 0; starts_behind < 2; starts_behind++) {
+        struct fixture *f = fixture_open(2);
+        struct node *a = &f->nodes[0];
+        struct node *b = &f->nodes[1];
+        struct node *copy = &f->nodes[2];
+        node_close(b);
+        node_open(f, 1, "127.0.0.1:0");
+        dial(a, b);
+        WAIT_FOR(&f->loop, linked(a, b));
+        copy->options = b->options;
+        copy->options.context = copy;
+        copy->options.hello.start_counter -= starts_behind;
+        copy->options.hello.nonce++;
+        REQUIRE_OK(peer_net_open(&copy->options, &copy->net, NULL));
+        a->policy = REFUSE;
+        a->refusal = (struct peer_refusal){.reason = "a copy", .rolled_back = true};
+        dial(copy, a);
+        WAIT_FOR(&f->loop, copy->answers > 0);
+        EXPECT(copy->refusal.rolled_back);
+        /* An owner that accepts it ends no link, and the copy still learns who has answered. */
+        a->policy = ACCEPT;
+        WAIT_FOR(&f->loop, copy->answers > copy->refusals);
+        EXPECT_UINT(a->downs, 0);
+        fixture_close(f);
+    }
+}
+
 static void wait_for_all(struct fixture *f)
 {
     for (size_t i = 0; i < 3; i++) {
