@@ -53,7 +53,7 @@ cluster_python_test(full_disk operations/full_disk.py SKIP_CODE LABELS nightly T
     ENVIRONMENT TIDEMARK_ROUNDS=full CLASSES Statements ClusterSpace Log StalledFollower)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
 cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks OneNode)
-cluster_python_test(recover operations/recover.py CLASSES Small)
+cluster_python_test(recover operations/recover.py CLASSES Small Mistakes)
 cluster_python_test(recover operations/recover.py BUSY SKIP_TEXT LABELS cluster nightly
     CLASSES Protected Troubles Switch)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Chooses the seed of a recovery (rules S2 and S3), and the steps after it. */
+/* Chooses the seed of a recovery (rules S2 and S3), and the steps before and after it. */
 #include "proto/recovery_plan.h"
 
 #include <inttypes.h>
@@ -57,6 +57,11 @@ static size_t find_survivor(const struct recovery_survey *s, const char *name, u
 static bool is_fenced(const Tidemark__V1__RecoverResponse *r)
 {
     return r->successor_id != 0 && r->successor_id != r->cluster_id;
+}
+
+static bool is_held(const Tidemark__V1__RecoverResponse *r)
+{
+    return r != NULL && r->hold == TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_ON;
 }
 
 static bool has_lost_voter(const struct planner *p, const Tidemark__V1__RecoverResponse *r)
@@ -192,21 +197,56 @@ static bool is_better(const struct planner *p, const Tidemark__V1__RecoverRespon
     return a->damaged != b->damaged ? b->damaged != 0 : strcmp(a->name, b->name) < 0;
 }
 
-static bool choose_seed(struct planner *p)
+/* Returns the count if --from names no survivor. */
+static size_t find_seed(const struct planner *p)
 {
     const struct recovery_survey *s = p->survey;
     size_t best = 0;
     for (size_t i = 1; i < s->count; i++) {
         best = is_better(p, s->reports[i], s->reports[best]) ? i : best;
     }
-    best = p->wish->from != NULL ? find_survivor(s, p->wish->from, 0) : best;
+    return p->wish->from != NULL ? find_survivor(s, p->wish->from, 0) : best;
+}
+
+static bool check_cut_off(struct planner *p, const Tidemark__V1__RecoverResponse *r)
+{
+    if (p->wish->is_dry || p->wish->cancels ||
+        succession_is_weakened(p->wish->weaken, SUCCESSION_WEAKEN_ALL_NAMED)) {
+        return false;
+    }
+    if (r->has_leader) {
+        return decide(p, RECOVERY_STEP_WAIT, "%s has a leader, so the cluster needs no recovery",
+                      r->name);
+    }
+    for (size_t i = 0; i < r->n_peers; i++) {
+        const Tidemark__V1__RecoverPeer *peer = r->peers[i];
+        bool survives = find_survivor(p->survey, NULL, peer->id) < p->survey->count;
+        if (peer->answers && peer->id == r->id) {
+            return decide(p, RECOVERY_STEP_WAIT,
+                          "%s runs twice, once on a copy of its directory; stop the copy", r->name);
+        }
+        if ((peer->connected || peer->answers) && !survives) {
+            return decide(p, RECOVERY_STEP_WAIT,
+                          "%s is running and %s %s; name it in --endpoints, or stop it", peer->name,
+                          peer->connected ? "connected to" : "answers", r->name);
+        }
+    }
+    return false;
+}
+
+static bool choose_seed(struct planner *p)
+{
+    const struct recovery_survey *s = p->survey;
+    size_t best = find_seed(p);
     if (best == s->count) {
         return decide(p, RECOVERY_STEP_REFUSE, "--from names none of the nodes in --endpoints");
     }
     const Tidemark__V1__RecoverResponse *r = s->reports[best];
     p->plan.seed = best;
     if (r->last_index == 0) {
-        return decide(p, RECOVERY_STEP_REFUSE,
+        /* An old copy has set its data aside if it has reached its cluster. */
+        return check_cut_off(p, r) ||
+               decide(p, RECOVERY_STEP_REFUSE,
                       "%s has no data; name a survivor that has, or restore a backup with "
                       "'tidemarkd restore'",
                       r->name);
@@ -226,28 +266,9 @@ static bool choose_seed(struct planner *p)
                   r->name, r->name);
 }
 
-static bool check_cut_off(struct planner *p, const Tidemark__V1__RecoverResponse *r)
-{
-    if (r->has_leader) {
-        return decide(p, RECOVERY_STEP_WAIT, "%s has a leader, so the cluster needs no recovery",
-                      r->name);
-    }
-    for (size_t i = 0; i < r->n_peers; i++) {
-        const Tidemark__V1__RecoverPeer *peer = r->peers[i];
-        if (peer->connected && find_survivor(p->survey, NULL, peer->id) == p->survey->count) {
-            return decide(p, RECOVERY_STEP_WAIT,
-                          "%s is running and connected to %s; name it in --endpoints, or stop it",
-                          peer->name, r->name);
-        }
-    }
-    return false;
-}
-
 static bool check_survivors(struct planner *p)
 {
     const Tidemark__V1__RecoverResponse *seed = p->survey->reports[p->plan.seed];
-    bool checks_links =
-        !p->wish->is_dry && !succession_is_weakened(p->wish->weaken, SUCCESSION_WEAKEN_ALL_NAMED);
     for (size_t i = 0; i < p->survey->count; i++) {
         const Tidemark__V1__RecoverResponse *r = p->survey->reports[i];
         if (r->cluster_id != 0 && r->cluster_id != seed->cluster_id) {
@@ -255,8 +276,26 @@ static bool check_survivors(struct planner *p)
                           "%s and %s belong to different clusters; check --endpoints", seed->name,
                           r->name);
         }
-        if (checks_links && check_cut_off(p, r)) {
+        if (check_cut_off(p, r)) {
             return true;
+        }
+    }
+    return false;
+}
+
+static bool check_named(struct planner *p)
+{
+    const struct recovery_survey *s = p->survey;
+    const Tidemark__V1__RecoverResponse *seed = s->reports[p->plan.seed];
+    for (size_t i = 0; i < seed->n_peers; i++) {
+        const Tidemark__V1__RecoverPeer *peer = seed->peers[i];
+        bool survives = find_survivor(s, NULL, peer->id) < s->count;
+        if (peer->member && !survives && !is_lost(p, peer->name) &&
+            find_survivor(s, peer->name, 0) == s->count) {
+            return decide(
+                p, RECOVERY_STEP_REFUSE,
+                "the member %s is not named; add its address to --endpoints, or its name to --lost",
+                peer->name);
         }
     }
     return false;
@@ -270,16 +309,8 @@ static bool check_members(struct planner *p)
     size_t surviving_count = 0;
     for (size_t i = 0; i < seed->n_peers; i++) {
         const Tidemark__V1__RecoverPeer *peer = seed->peers[i];
-        bool survives = find_survivor(s, NULL, peer->id) < s->count;
-        if (peer->member && !survives && !is_lost(p, peer->name) &&
-            find_survivor(s, peer->name, 0) == s->count) {
-            return decide(
-                p, RECOVERY_STEP_REFUSE,
-                "the member %s is not named; add its address to --endpoints, or its name to --lost",
-                peer->name);
-        }
         voter_count += peer->voter ? 1 : 0;
-        surviving_count += peer->voter && survives ? 1 : 0;
+        surviving_count += peer->voter && find_survivor(s, NULL, peer->id) < s->count ? 1 : 0;
     }
     /* A majority can be stuck for ever if every copy of an entry is corrupt. */
     bool is_forced = false;
@@ -296,14 +327,77 @@ static bool check_members(struct planner *p)
                   "--undo needs the fenced nodes in --endpoints, and %s is not fenced", seed->name);
 }
 
+/* --- leaving the old cluster, and returning to it --- */
+
+/* Rule S12. A sole survivor leaves as the seed. A fenced node has left already, and a spare that
+ * can check no login serves no client. */
+static bool hold_survivors(struct planner *p)
+{
+    const struct recovery_survey *s = p->survey;
+    if (s->count == 1 || succession_is_weakened(p->wish->weaken, SUCCESSION_WEAKEN_HOLD)) {
+        return false;
+    }
+    bool holds = false;
+    for (size_t i = 0; i < s->count; i++) {
+        const Tidemark__V1__RecoverResponse *r = s->reports[i];
+        if (is_held(r) || is_fenced(r) || r->cluster_version == 0) {
+            continue;
+        }
+        if (r->hold == TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_UNSUPPORTED) {
+            return decide(p, RECOVERY_STEP_REFUSE,
+                          "%s runs release 0.6.0, which could acknowledge writes for the old "
+                          "cluster during the recovery; start it with this release, or stop it and "
+                          "name it in --lost",
+                          r->name);
+        }
+        holds = true;
+        p->plan.target = i;
+    }
+    return holds && !p->wish->is_dry && decide(p, RECOVERY_STEP_HOLD, "%s", "");
+}
+
+static void release_survivors(struct planner *p)
+{
+    const struct recovery_survey *s = p->survey;
+    /* The seed goes first, because it then refuses a request that is still on its way. */
+    for (size_t k = 0; k < s->count; k++) {
+        p->plan.target = (p->plan.seed + k) % s->count;
+        if (is_held(s->reports[p->plan.target])) {
+            (void)decide(p, RECOVERY_STEP_RELEASE, "%s", "");
+            return;
+        }
+    }
+    (void)decide(p, RECOVERY_STEP_DONE, "%s", "");
+}
+
+/* Rule S14: true unless the reports show that no survivor copies its data or has done so. */
+static bool check_no_seed(struct planner *p)
+{
+    if (resume(p)) {
+        return decide(p, RECOVERY_STEP_REFUSE,
+                      "the new cluster exists, so the recovery cannot be cancelled; finish it "
+                      "without --cancel, and then use --undo if it was a mistake");
+    }
+    if (check_reports(p)) {
+        return true;
+    }
+    p->plan.seed = find_seed(p) % p->survey->count;
+    return check_survivors(p) || check_named(p);
+}
+
 struct recovery_plan recovery_plan_next(const struct recovery_survey *s,
                                         const struct recovery_wish *wish)
 {
     CHECK(s->count > 0);
     CHECK(s->count <= LIMIT_VOTERS_MAX);
     struct planner p = {.survey = s, .wish = wish};
-    if (!resume(&p) && !find_done(&p) && !check_reports(&p) && !choose_seed(&p) &&
-        !check_survivors(&p) && !check_members(&p)) {
+    if (wish->cancels) {
+        if (succession_is_weakened(wish->weaken, SUCCESSION_WEAKEN_CANCEL) || !check_no_seed(&p)) {
+            release_survivors(&p);
+        }
+    } else if (!resume(&p) && !find_done(&p) && !check_reports(&p) && !choose_seed(&p) &&
+               !check_survivors(&p) && !check_named(&p) && !check_members(&p) &&
+               !hold_survivors(&p)) {
         p.plan.kind = RECOVERY_STEP_SEED;
     }
     return p.plan;

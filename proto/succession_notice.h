@@ -43,6 +43,12 @@ enum succession_weaken {
     SUCCESSION_WEAKEN_SYNCED = 1U << 7,        /* S8 */
     SUCCESSION_WEAKEN_SEQUENCES = 1U << 8,     /* S9 */
     SUCCESSION_WEAKEN_FENCE = 1U << 9,         /* S10 */
+    SUCCESSION_WEAKEN_ANSWERS = 1U << 10,      /* S11 */
+    SUCCESSION_WEAKEN_HOLD = 1U << 11,         /* S12 */
+    SUCCESSION_WEAKEN_HOLD_STORED = 1U << 12,  /* S13 */
+    SUCCESSION_WEAKEN_CANCEL = 1U << 13,       /* S14 */
+    SUCCESSION_WEAKEN_NO_FOUNDING = 1U << 14,  /* S15 */
+    SUCCESSION_WEAKEN_STRANGERS = 1U << 15,    /* S16 */
 };
 
 #ifdef TIDEMARK_VERIFY

@@ -29,6 +29,7 @@ struct recovery_run {
     uint64_t confirmed_id; /* the seed that the operator has accepted; 0: none yet */
     unsigned seed_requests;
     bool has_begun;
+    bool has_held; /* this run has asked a survivor to leave the old cluster */
 };
 
 /* Unlike other commands, these two never take a missing terminal for a yes. */
@@ -52,7 +53,25 @@ static bool may_pass(enum err_code code)
 
 /* --- the steps --- */
 
-static enum err_code request_seed(struct recovery_run *r, struct err *e)
+static enum err_code request(struct recovery_run *r, size_t survivor,
+                             Tidemark__V1__RecoverAction action, struct err *e)
+{
+    const struct recovery_survey *s = &r->survivors.survey;
+    uint64_t ids[LIMIT_VOTERS_MAX];
+    Tidemark__V1__RecoverRequest message = TIDEMARK__V1__RECOVER_REQUEST__INIT;
+    message.action = action;
+    message.survivors = ids;
+    message.accepts_damage = r->wish.from != NULL;
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->reports[i] != NULL) {
+            ids[message.n_survivors++] = s->reports[i]->id;
+        }
+    }
+    return survivors_call(r->cli, survivor, &message, NULL, e);
+}
+
+/* Takes the step HOLD or SEED, once the operator has accepted the plan. */
+static enum err_code begin(struct recovery_run *r, struct err *e)
 {
     const struct recovery_survey *s = &r->survivors.survey;
     const Tidemark__V1__RecoverResponse *seed = s->reports[r->plan.seed];
@@ -62,27 +81,27 @@ static enum err_code request_seed(struct recovery_run *r, struct err *e)
         /* The answer may take long, so the next round checks the plan again. */
         return confirm(r->cli, "Recover?", e);
     }
+    /* After a failed copy, the plan may prefer another seed. */
+    for (size_t i = 0; i < s->count && r->seed_requests > 0; i++) {
+        const Tidemark__V1__RecoverResponse *asked = s->reports[i];
+        if (asked->id == r->confirmed_id &&
+            (asked->failure[0] != '\0' || r->seed_requests == SEED_REQUESTS_MAX)) {
+            return err_set(e, ERR_STATE,
+                           "no data has changed, because %s could not start the new cluster: %s",
+                           asked->name, asked->failure[0] != '\0' ? asked->failure : "see its log");
+        }
+    }
     if (seed->id != r->confirmed_id) {
         return err_set(e, ERR_STATE, "the survivors have changed meanwhile; repeat the command");
     }
-    if (r->seed_requests == SEED_REQUESTS_MAX ||
-        (r->seed_requests > 0 && seed->failure[0] != '\0')) {
-        return err_set(e, ERR_STATE,
-                       "no node has changed, because %s could not start the new cluster: %s",
-                       seed->name, seed->failure[0] != '\0' ? seed->failure : "see its log");
+    if (r->plan.kind == RECOVERY_STEP_HOLD) {
+        r->has_held = true;
+        cli_note(r->cli, "%s leaves the old cluster", s->reports[r->plan.target]->name);
+        return request(r, r->plan.target, TIDEMARK__V1__RECOVER_ACTION__RECOVER_HOLD, e);
     }
-    uint64_t ids[LIMIT_VOTERS_MAX];
-    for (size_t i = 0; i < s->count; i++) {
-        ids[i] = s->reports[i]->id;
-    }
-    Tidemark__V1__RecoverRequest request = TIDEMARK__V1__RECOVER_REQUEST__INIT;
-    request.action = TIDEMARK__V1__RECOVER_ACTION__RECOVER_SEED;
-    request.survivors = ids;
-    request.n_survivors = s->count;
-    request.accepts_damage = r->wish.from != NULL;
     r->seed_requests++;
     cli_note(r->cli, "%s copies its data into a new cluster", seed->name);
-    return survivors_call(r->cli, r->plan.seed, &request, NULL, e);
+    return request(r, r->plan.seed, TIDEMARK__V1__RECOVER_ACTION__RECOVER_SEED, e);
 }
 
 /* Calls the new cluster's leader without a failover, because another endpoint may still lead to the
@@ -139,8 +158,6 @@ static enum err_code promote(struct recovery_run *r, struct err *e)
 
 static enum err_code take_step(struct recovery_run *r, struct err *e)
 {
-    Tidemark__V1__RecoverRequest finish = TIDEMARK__V1__RECOVER_REQUEST__INIT;
-    finish.action = TIDEMARK__V1__RECOVER_ACTION__RECOVER_FINISH;
     switch (r->plan.kind) {
     case RECOVERY_STEP_REFUSE:
         return err_set(e, ERR_STATE, "%s", r->plan.text);
@@ -148,8 +165,13 @@ static enum err_code take_step(struct recovery_run *r, struct err *e)
         return r->survivors.silence.code != ERR_OK
                    ? err_set(e, ERR_UNAVAILABLE, "%s: %s", r->plan.text, r->survivors.silence.text)
                    : err_set(e, ERR_STATE, "%s", r->plan.text);
+    case RECOVERY_STEP_HOLD:
     case RECOVERY_STEP_SEED:
-        return request_seed(r, e);
+        return begin(r, e);
+    case RECOVERY_STEP_RELEASE:
+        cli_note(r->cli, "%s returns to the old cluster",
+                 r->survivors.survey.reports[r->plan.target]->name);
+        return request(r, r->plan.target, TIDEMARK__V1__RECOVER_ACTION__RECOVER_RELEASE, e);
     case RECOVERY_STEP_SET_LEVEL:
         return set_setting(r, "ts.wal.wal_level", "3", e);
     case RECOVERY_STEP_PROMOTE:
@@ -157,7 +179,7 @@ static enum err_code take_step(struct recovery_run *r, struct err *e)
     case RECOVERY_STEP_ARCHIVE:
         return set_setting(r, "archive_mode", "on", e);
     case RECOVERY_STEP_FINISH:
-        return survivors_call(r->cli, r->plan.seed, &finish, NULL, e);
+        return request(r, r->plan.seed, TIDEMARK__V1__RECOVER_ACTION__RECOVER_FINISH, e);
     case RECOVERY_STEP_DONE:
         break;
     }
@@ -205,6 +227,9 @@ static bool tries_again(const struct recovery_run *r, enum err_code code)
     }
     if (r->plan.kind == RECOVERY_STEP_REFUSE || r->plan.kind == RECOVERY_STEP_SEED) {
         return may_pass(code);
+    }
+    if (r->plan.kind == RECOVERY_STEP_HOLD && !may_pass(code)) {
+        return false;
     }
     return cluster_now_ms(r->cli->cluster) < r->since_ms + patience_ms;
 }
@@ -259,6 +284,37 @@ static enum cli_exit end_recovery(struct recovery_run *r)
     return exit;
 }
 
+static bool any_is_held(const struct recovery_survey *s)
+{
+    for (size_t i = 0; i < s->count; i++) {
+        if (s->reports[i] != NULL &&
+            s->reports[i]->hold == TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_ON) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* After a failure, takes back the holds of this run if that is safe, or says how to go on. */
+static void end_failure(struct recovery_run *r)
+{
+    bool may_copy = r->seed_requests > 0 && r->plan.kind == RECOVERY_STEP_WAIT;
+    if (r->has_held && !r->has_begun && (!may_copy || r->survivors.silence.code == ERR_OK)) {
+        struct err e;
+        r->wish.cancels = true;
+        r->since_ms = cluster_now_ms(r->cli->cluster);
+        if (take_steps(r, &e) == ERR_OK) {
+            return;
+        }
+    }
+    if (r->has_begun || may_copy) {
+        cli_note(r->cli, "the recovery is not finished; repeat the command to resume it");
+    } else if (any_is_held(&r->survivors.survey)) {
+        cli_note(r->cli, "survivors have left the old cluster; repeat the command to finish the "
+                         "recovery, or add --cancel to let them return");
+    }
+}
+
 static enum cli_exit run_recover(struct cli *cli)
 {
     enum cli_exit exit = CLI_OK;
@@ -275,15 +331,21 @@ static enum cli_exit run_recover(struct cli *cli)
                              .wish = {.lost = lost != NULL ? lost : "",
                                       .from = flag_text(cli->flags, "from"),
                                       .undoes = flag_switch(cli->flags, "undo"),
-                                      .is_dry = flag_switch(cli->flags, "dry-run")}};
+                                      .is_dry = flag_switch(cli->flags, "dry-run"),
+                                      .cancels = flag_switch(cli->flags, "cancel")}};
+    if (r.wish.cancels && (r.wish.is_dry || r.wish.undoes)) {
+        return cli_usage(cli, "--cancel goes with neither --dry-run nor --undo");
+    }
     struct err e = {0};
-    if (take_steps(&r, &e) == ERR_OK) {
-        exit = r.wish.is_dry ? end_dry_run(&r) : end_recovery(&r);
-    } else {
+    if (take_steps(&r, &e) != ERR_OK) {
         exit = cli_fail(cli, &e);
-        if (r.has_begun || (r.seed_requests > 0 && r.plan.kind == RECOVERY_STEP_WAIT)) {
-            cli_note(cli, "the recovery is not finished; repeat the command to resume it");
+        if (!r.wish.cancels) {
+            end_failure(&r);
         }
+    } else if (r.wish.cancels) {
+        cli_note(cli, "no survivor waits for a recovery");
+    } else {
+        exit = r.wish.is_dry ? end_dry_run(&r) : end_recovery(&r);
     }
     recovery_survey_clear(&r.survivors.survey);
     return exit;
@@ -331,6 +393,9 @@ static const struct flag_definition recover_flags[] = {
      .type = FLAG_TEXT,
      .value_name = "DIR|URL",
      .help = "afterwards back up the new cluster; {cluster} stands for its id"},
+    {.name = "cancel",
+     .type = FLAG_SWITCH,
+     .help = "let the survivors of an interrupted recovery return to the old cluster"},
     {.name = "dry-run",
      .type = FLAG_SWITCH,
      .help = "print the plan and change nothing; also works on a healthy cluster"},

@@ -20,7 +20,7 @@ import unittest
 
 import psycopg
 
-from harness import WAIT_SECONDS, Failure, SqlCluster, s3_server, take_programs
+from harness import WAIT_SECONDS, Failure, SqlCluster, free_ports, s3_server, take_programs
 from harness.receiver import Receiver
 
 PROGRAMS = take_programs()
@@ -64,10 +64,10 @@ class Writer(threading.Thread):
 
 
 class Case(unittest.TestCase):
-    def start(self, *flags, replicas=0, secured=True):
+    def start(self, *flags, replicas=0, secured=True, programs=PROGRAMS):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.c = self.enterContext(SqlCluster(
-            PROGRAMS, 3, ["--wal-segment-size=4MiB", f"--backup-dirs={self.folder}", *flags],
+            programs, 3, ["--wal-segment-size=4MiB", f"--backup-dirs={self.folder}", *flags],
             tls=secured, password="a long secret" if secured else None, replicas=replicas))
         self.c.psql("CREATE TABLE orders (id serial PRIMARY KEY, note text)")
         return self.c
@@ -252,6 +252,140 @@ class Small(Case):
         self.assertEqual(c.psql("SELECT count(*) FROM old", 0), "101")
         self.assertIn("ids repeat", plan)
         self.assertTrue(c.log_lines(0, 0, "sequence-short.*tiny_id_seq"))
+
+
+class Mistakes(Case):
+    """Recoveries at wrong moments, and lost nodes that return at wrong moments."""
+
+    def test_an_old_copy_of_a_node_cannot_replace_the_running_cluster(self):
+        c = self.start(secured=False)
+        c.stop(0, signal.SIGTERM)
+        shutil.copytree(c.data(0), self.folder / "copy")
+        for restarts in (True, False):
+            c.start(0)
+            c.wait("n1", lambda: self.own(0).get("healthy") and c.all_vote())
+            if restarts:
+                c.stop(0, signal.SIGTERM)
+        before = c.status()
+        client, peer = (f"127.0.0.1:{port}" for port in free_ports(2, c))
+        copy = self.enterContext(subprocess.Popen(
+            [f"{PROGRAMS}/tidemarkd", f"--data-dir={self.folder}/copy", f"--listen-peer={peer}",
+             f"--listen-client={client}", "--listen-http=off", "--listen-sql=off",
+             f"--peers={peer},{c.peers[1]},{c.peers[2]}", *c.flags],
+            stderr=subprocess.PIPE, text=True))
+        self.addCleanup(copy.kill)
+        self.assertTrue(any("peers-listening" in line for line in copy.stderr))
+        done = subprocess.run([f"{PROGRAMS}/tidemark", "recover", f"--endpoints={client}", "--yes",
+                               "--lost=n2,n3", "--timeout=6s"], capture_output=True, text=True)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertRegex(done.stderr, "is running|runs twice")
+        self.assertTrue(any(c.log_lines(i, 0, "hello-refused.*older image") for i in (1, 2)))
+        for i in SITE_A:
+            self.insert("still", i)
+            self.assertEqual(list(pathlib.Path(c.data(i)).glob("lost/*")), [])
+        after = c.status()
+        self.assertEqual(after["cluster_id"], before["cluster_id"])
+        self.assertEqual(*([(n["id"], n["kind"]) for n in s["nodes"]] for s in (before, after)))
+
+    def start_with_slow_seed(self):
+        """Returns a running recovery from n4, whose syncs are slow. n5 survives too."""
+        programs = self.enterContext(tempfile.TemporaryDirectory())
+        os.symlink(f"{PROGRAMS}/tidemarkd-faulty", f"{programs}/tidemarkd")
+        os.symlink(f"{PROGRAMS}/tidemark", f"{programs}/tidemark")
+        c = self.start(replicas=2, secured=False, programs=programs)
+        self.insert("shared")
+        self.assertEqual([self.notes(i) for i in (3, 4)], [{"shared"}] * 2)
+        self.kill(SITE_A)
+        self.delay_seed(1000)
+        self.arguments = ("recover", "--lost=n1,n2,n3", "--from=n4", "--yes")
+        process = self.enterContext(subprocess.Popen(
+            self.command([3, 4], *self.arguments, "--timeout=60s"),
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        return c, process
+
+    def delay_seed(self, milliseconds):
+        pathlib.Path(f"{self.c.data(3)}.fault").write_text(
+            f"hang {milliseconds}" if milliseconds else "")
+
+    def test_no_survivor_acknowledges_for_the_old_cluster_during_the_copy(self):
+        c, process = self.start_with_slow_seed()
+        c.wait("the copy", lambda: c.log_lines(3, 0, "stopped.*a recovery starts a new cluster"))
+        self.kill([3, 4])  # the copy now lasts until n4 is started again
+        c.programs = PROGRAMS
+        for i in (4, *SITE_A):
+            c.start(i)
+        with Writer(c, 4) as writer:
+            c.wait("the old cluster", lambda: self.own(0).get("healthy"))
+            self.insert("late", 0)
+            c.wait("n5 to meet it", lambda: writer.acknowledged or c.log_lines(
+                4, 0, "hello-refused.*n[123].*has left its cluster"))
+            c.start(3)
+            self.assertEqual(process.wait(2 * WAIT_SECONDS), 0, process.stderr.read())
+            self.await_writes(writer)
+        self.assertLessEqual({"shared", *writer.acknowledged}, self.notes(4))
+        self.await_fence(SITE_A)
+
+    def test_an_abandoned_recovery_lets_the_survivors_return(self):
+        c, process = self.start_with_slow_seed()
+        self.assertTrue(any("n4 leaves the old cluster" in line for line in process.stderr))
+        process.kill()
+        self.delay_seed(0)
+        for i in SITE_A:
+            c.start(i)
+        c.wait("the old cluster", lambda: self.own(0).get("healthy"))
+        self.insert("later")
+        c.wait("n5 to meet it", lambda: c.log_lines(4, 0, "hello-refused.*name=n[123]"))
+        self.assertIn("--cancel", self.own(4)["message"])
+        refused = self.at([3, 4], *self.arguments, "--timeout=2s", code=1).stderr
+        self.assertRegex(refused, "(?s)(is running|has a leader).*--cancel")
+        refused = self.at([4], "recover", "--lost=n1,n2,n3", "--cancel", code=1).stderr
+        self.assertIn("n4 is not named", refused)
+        self.at([3, 4], *self.arguments, "--cancel")
+        c.wait("all nodes", lambda: all(self.own(i).get("healthy") for i in range(5)))
+        self.assertEqual(self.notes(4), {"shared", "later"})
+
+    def test_a_failed_copy_lets_the_survivors_return(self):
+        c = self.start(replicas=2, secured=False)
+        self.insert("corrupt")
+        self.checkpoint()
+        self.kill(SITE_A)
+        for i in (3, 4):
+            for part in pathlib.Path(c.data(i)).glob("tsdb/part-*"):
+                part.write_bytes(part.read_bytes().replace(b"corrupt", b"CORRUPT"))
+        failed = self.at([3, 4], "recover", "--lost=n1,n2,n3", "--yes", code=1).stderr
+        self.assertIn("could not start the new cluster", failed)
+        for i in SITE_A:
+            c.start(i)
+        c.wait("all nodes", lambda: all(self.own(i).get("healthy") for i in range(5)))
+        self.insert("later", 4)
+
+    def test_lost_voters_with_empty_disks_found_no_second_cluster(self):
+        c = self.start(replicas=1, secured=False)
+        self.insert("shared", 3)
+        self.assertEqual(self.notes(3), {"shared"})
+        self.kill(SITE_A)
+        self.recover([3], SITE_A)
+        for i in SITE_A:
+            shutil.rmtree(c.data(i))
+        sizes = [c.log_size(i) for i in SITE_A]
+        with Writer(c, 3) as writer:
+            for i in SITE_A:
+                c.start(i)
+            c.wait("the empty nodes", lambda: all(
+                c.log_lines(i, sizes[i], "founding-barred| cluster id=") for i in SITE_A))
+            for _ in range(8):  # much longer than they take to found a cluster
+                self.await_writes(writer)
+        self.assertEqual([c.log_lines(i, sizes[i], " cluster id=") for i in SITE_A], [[]] * 3)
+        self.assertIn(f"{c.peers[3]} in --peers", self.at([0], "status", code=None).stdout)
+        self.assertEqual(writer.errors, [])
+        self.assertEqual(c.log_lines(3, 0, "hello-refused"), [])
+
+        c.peer_flags = lambda i: [f"--peers={','.join(c.peers)}"]
+        self.kill([0])
+        c.start(0)
+        self.promote(0, 3)
+        self.assertEqual(self.notes(0), {"shared", *writer.acknowledged})
 
 
 class Troubles(Case):

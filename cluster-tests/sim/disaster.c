@@ -28,21 +28,27 @@ unsigned disaster_weaken_named(const char *name)
         {"synced", SUCCESSION_WEAKEN_SYNCED},
         {"sequences", SUCCESSION_WEAKEN_SEQUENCES},
         {"fence", SUCCESSION_WEAKEN_FENCE},
+        {"answers", SUCCESSION_WEAKEN_ANSWERS},
+        {"hold", SUCCESSION_WEAKEN_HOLD},
+        {"hold-stored", SUCCESSION_WEAKEN_HOLD_STORED},
+        {"cancel", SUCCESSION_WEAKEN_CANCEL},
+        {"no-founding", SUCCESSION_WEAKEN_NO_FOUNDING},
+        {"strangers", SUCCESSION_WEAKEN_STRANGERS},
     };
     return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
 
-static bool one_in(struct disaster *d, uint32_t n)
+bool disaster_one_in(struct disaster *d, uint32_t n)
 {
     return random_chance(&d->world->random, 1, n);
 }
 
-static uint64_t within_ms(struct disaster *d, uint64_t low, uint64_t high)
+uint64_t disaster_within_ms(struct disaster *d, uint64_t low, uint64_t high)
 {
     return d->world->now_us + (random_between(&d->world->random, low, high) * WORLD_MS);
 }
 
-static bool answers(const struct node *n)
+bool disaster_answers(const struct node *n)
 {
     return n->up && !member_is_ending(n->member);
 }
@@ -62,7 +68,7 @@ static struct succession stored_succession(const struct node *n)
     return s;
 }
 
-static void crash_node(struct disaster *d, struct disaster_node *dn)
+void disaster_crash(struct disaster *d, struct disaster_node *dn)
 {
     if (!dn->node->up) {
         return;
@@ -70,8 +76,8 @@ static void crash_node(struct disaster *d, struct disaster_node *dn)
     if (member_is_ending(dn->node->member)) {
         dn->met_cluster = 0; /* it may not have stored the notice yet */
     }
-    node_crash(dn->node, one_in(d, 2));
-    dn->start_us = within_ms(d, 0, 300);
+    node_crash(dn->node, disaster_one_in(d, 2));
+    dn->start_us = disaster_within_ms(d, 0, 300);
     d->counts->crashes[SUCCESSION_NONE]++;
 }
 
@@ -91,14 +97,14 @@ static void arm_fault(struct disaster *d, struct disaster_node *dn, enum success
     struct node *n = dn->node;
     struct random *r = &d->world->random;
     d->faults_left--;
-    if (step == SUCCESSION_SALVAGE && one_in(d, 8)) {
+    if (step == SUCCESSION_SALVAGE && disaster_one_in(d, 8)) {
         fake_disk_fail(n->disk, (struct fake_disk_fault){.call = FAKE_DISK_WRITE,
                                                          .path = "successor/tsdb",
                                                          .nth = 1,
                                                          .for_ever = true,
                                                          .code = ERR_NO_SPACE});
         d->counts->failed_salvages++;
-    } else if (one_in(d, 3)) {
+    } else if (disaster_one_in(d, 3)) {
         fake_disk_stop_after(
             n->disk,
             random_below(r, step == SUCCESSION_SALVAGE ? OPEN_CALLS_MAX : OPEN_CALLS_MAX / 8));
@@ -113,7 +119,7 @@ static void start_node(struct disaster *d, struct disaster_node *dn)
 {
     struct node *n = dn->node;
     enum succession_step step = stored_succession(n).step;
-    d->world->may_refuse = step != SUCCESSION_NONE && d->faults_left > 0 && !one_in(d, 3);
+    d->world->may_refuse = step != SUCCESSION_NONE && d->faults_left > 0 && !disaster_one_in(d, 3);
     if (d->world->may_refuse) {
         arm_fault(d, dn, step);
     }
@@ -123,30 +129,30 @@ static void start_node(struct disaster *d, struct disaster_node *dn)
     fake_disk_clear_faults(n->disk);
     if (!n->up) {
         fake_disk_kill(n->disk);
-        if (one_in(d, 2)) {
+        if (disaster_one_in(d, 2)) {
             fake_disk_power_fail(n->disk, &d->world->random);
         }
         d->counts->crashes[stored_succession(n).step]++;
     }
 }
 
-static void set_away(struct disaster *d, bool is_away)
+void disaster_set_away(struct disaster *d, bool is_away)
 {
     struct world *w = d->world;
     unsigned groups[WORLD_NODES_MAX] = {0};
     world_say(w, "the lost nodes %s", is_away ? "leave" : "return");
     d->is_away = is_away;
-    d->change_us = is_away ? within_ms(d, 500, 9000) : within_ms(d, 10, 2000);
+    d->change_us = is_away ? disaster_within_ms(d, 500, 14000) : disaster_within_ms(d, 10, 2000);
     for (size_t i = 0; i < w->node_count && is_away; i++) {
         groups[i] = d->nodes[i].is_survivor ? 0 : 1;
         if (!d->nodes[i].is_survivor && !d->is_partition) {
-            crash_node(d, &d->nodes[i]);
+            disaster_crash(d, &d->nodes[i]);
         }
     }
     fake_net_partition(w->net, groups, w->now_us);
 }
 
-static void tick(struct disaster *d)
+void disaster_tick(struct disaster *d)
 {
     struct world *w = d->world;
     world_run_for(w, random_between(&w->random, 1, UINT64_C(2) * TICK_MS) * WORLD_MS);
@@ -155,7 +161,7 @@ static void tick(struct disaster *d)
     }
     for (size_t i = 0; i < w->node_count; i++) {
         struct disaster_node *dn = &d->nodes[i];
-        bool is_gone = !dn->is_survivor && d->is_away && !d->is_partition;
+        bool is_gone = dn->is_off || (!dn->is_survivor && d->is_away && !d->is_partition);
         if (!dn->node->up && !is_gone && w->now_us >= dn->start_us) {
             start_node(d, dn);
         }
@@ -163,13 +169,17 @@ static void tick(struct disaster *d)
             continue;
         }
         member_time(dn->node->member, w->now_us / WORLD_MS);
+        if (dn->is_stranger) {
+            continue;
+        }
         disaster_check_node(dn);
         bool is_alone = member_state(dn->node->member) == MEMBER_STANDALONE;
         uint32_t rarity = d->cluster_count == d->cluster_count_max ? 80 : 600;
-        if (d->faults_left > 0 && one_in(d, is_alone || !answers(dn->node) ? 6 : rarity)) {
+        if (d->faults_left > 0 &&
+            disaster_one_in(d, is_alone || !disaster_answers(dn->node) ? 6 : rarity)) {
             d->faults_left--;
-            crash_node(d, dn);
-        } else if (d->writes && (is_alone || one_in(d, 6))) {
+            disaster_crash(d, dn);
+        } else if (d->writes && (is_alone || disaster_one_in(d, 6))) {
             disaster_write(dn);
         }
     }
@@ -178,17 +188,17 @@ static void tick(struct disaster *d)
 static void run_ticks(struct disaster *d, uint64_t count)
 {
     for (uint64_t i = 0; i < count; i++) {
-        tick(d);
+        disaster_tick(d);
     }
 }
 
-static void run_until(struct disaster *d, bool (*holds)(struct disaster *d), const char *failure)
+void disaster_run_until(struct disaster *d, bool (*holds)(struct disaster *d), const char *failure)
 {
     for (unsigned i = 0; !holds(d); i++) {
         if (i == PHASE_TICKS_MAX) {
             world_fail(d->world, "%s", failure);
         }
-        tick(d);
+        disaster_tick(d);
     }
 }
 
@@ -229,7 +239,7 @@ static void promote_at_leader(struct disaster *d, const struct node *seed, const
     uint64_t leader = member_status(seed->member).replica.leader;
     for (size_t i = 0; i < d->world->node_count; i++) {
         struct node *n = d->nodes[i].node;
-        if (answers(n) && member_hard(n->member)->directory_id == leader) {
+        if (disaster_answers(n) && member_hard(n->member)->directory_id == leader) {
             member_change(n->member,
                           &(struct member_change_request){.change = MEMBER_PROMOTE, .name = name},
                           new_request(d));
@@ -248,15 +258,24 @@ static void note_inheritance(struct disaster *d)
     }
 }
 
-static void follow_plan(struct disaster *d, const struct recovery_plan *plan, struct node *seed,
-                        const struct recovery_survey *s)
+static void follow_plan(struct disaster *d, const struct recovery_plan *plan,
+                        struct node *const *named, const struct recovery_survey *s)
 {
+    struct node *seed = named[plan->seed];
     struct buf body = {0};
     switch (plan->kind) {
+    case RECOVERY_STEP_HOLD:
+        request_action(named[plan->target], TIDEMARK__V1__RECOVER_ACTION__RECOVER_HOLD, s);
+        break;
+    case RECOVERY_STEP_RELEASE:
+        request_action(named[plan->target], TIDEMARK__V1__RECOVER_ACTION__RECOVER_RELEASE, NULL);
+        break;
     case RECOVERY_STEP_SEED:
         note_inheritance(d);
         request_action(seed, TIDEMARK__V1__RECOVER_ACTION__RECOVER_SEED, s);
-        d->change_us = one_in(d, 2) ? within_ms(d, 0, 1500) : d->change_us;
+        d->change_us = disaster_one_in(d, 2) ? disaster_within_ms(d, 0, 1500) : d->change_us;
+        d->seed_requests++;
+        disaster_prolong_copy(d, seed);
         break;
     case RECOVERY_STEP_SET_LEVEL:
         member_put_level(&body, WAL_LEVEL_BYRL);
@@ -282,7 +301,7 @@ static void follow_plan(struct disaster *d, const struct recovery_plan *plan, st
 
 static Tidemark__V1__RecoverResponse *report_of(const struct node *n)
 {
-    if (!answers(n)) {
+    if (!disaster_answers(n)) {
         return NULL;
     }
     struct buf packed = {0};
@@ -294,30 +313,35 @@ static Tidemark__V1__RecoverResponse *report_of(const struct node *n)
     return r;
 }
 
-/* Takes one step, like a command that is killed after each. With 'only', the operator takes that
- * node for the only survivor. */
-static enum recovery_step_kind operate(struct disaster *d, const struct disaster_node *only)
+enum recovery_step_kind disaster_operate(struct disaster *d, struct disaster_command command)
 {
     struct recovery_survey survey = {0};
     struct node *named[WORLD_NODES_MAX] = {0};
     struct buf lost = {0};
     for (size_t i = 0; i < d->world->node_count; i++) {
         struct node *n = d->nodes[i].node;
-        if (only != NULL ? only->node == n : d->nodes[i].is_survivor) {
+        if (command.endpoints != 0 ? (command.endpoints >> i & 1) != 0 : d->nodes[i].is_survivor) {
             named[survey.count] = n;
             survey.reports[survey.count++] = report_of(n);
-        } else {
+        }
+        bool is_named = survey.count > 0 && named[survey.count - 1] == n;
+        if (command.original != NULL ? command.original != n : !is_named) {
             buf_printf(&lost, "%s,", n->name);
         }
     }
     buf_put_u8(&lost, 0);
     const struct recovery_wish wish = {.lost = (const char *)lost.data,
                                        .undoes = d->cluster_count_max == DISASTER_CLUSTERS_MAX,
+                                       .cancels = command.cancels,
                                        .weaken = d->world->weaken_succession};
     struct recovery_plan plan = recovery_plan_next(&survey, &wish);
     world_say(d->world, "operator: step %d %s", (int)plan.kind, plan.text);
     CHECK(named[plan.seed] != NULL);
-    follow_plan(d, &plan, named[plan.seed], &survey);
+    bool is_mistake = command.cancels || d->needs_no_recovery;
+    if (!(is_mistake && plan.kind == RECOVERY_STEP_REFUSE) &&
+        !(command.stops_at_seed && plan.kind == RECOVERY_STEP_SEED)) {
+        follow_plan(d, &plan, named, &survey);
+    }
     recovery_survey_clear(&survey);
     buf_deinit(&lost);
     return plan.kind;
@@ -328,9 +352,16 @@ static enum recovery_step_kind operate(struct disaster *d, const struct disaster
 static bool recovers(struct disaster *d)
 {
     if (d->world->now_us >= d->change_us) {
-        set_away(d, !d->is_away);
+        disaster_set_away(d, !d->is_away);
     }
-    return !d->is_asking && one_in(d, 3) && operate(d, NULL) == RECOVERY_STEP_DONE;
+    if (d->is_asking || !disaster_one_in(d, 3)) {
+        return false;
+    }
+    if (d->hesitates && disaster_one_in(d, 8)) {
+        (void)disaster_operate(d, (struct disaster_command){.cancels = true});
+        return false;
+    }
+    return disaster_operate(d, (struct disaster_command){0}) == RECOVERY_STEP_DONE;
 }
 
 static bool has_settled(struct disaster *d)
@@ -338,7 +369,10 @@ static bool has_settled(struct disaster *d)
     uint64_t index = 0;
     for (size_t i = 0; i < d->world->node_count; i++) {
         const struct disaster_node *dn = &d->nodes[i];
-        if (!answers(dn->node) || dn->is_writing) {
+        if (dn->is_stranger) {
+            continue;
+        }
+        if (!disaster_answers(dn->node) || dn->is_writing) {
             return false;
         }
         struct member_status s;
@@ -358,17 +392,19 @@ static void recover_and_check(struct disaster *d)
 {
     d->faults_left = (unsigned)random_between(&d->world->random, 1, 10);
     d->writes = true;
-    run_until(d, recovers, "the recovery does not finish");
-    set_away(d, false);
+    d->hesitates = disaster_one_in(d, 4);
+    disaster_run_until(d, recovers, "the recovery does not finish");
+    disaster_set_away(d, false);
     run_ticks(d, 10);
     d->faults_left = 0;
     d->writes = false;
     for (size_t i = 0; i < d->world->node_count; i++) {
-        if (one_in(d, 3)) {
-            crash_node(d, &d->nodes[i]);
+        if (disaster_one_in(d, 3)) {
+            disaster_crash(d, &d->nodes[i]);
         }
     }
-    run_until(d, has_settled, "the survivors do not converge, or a lost node is not fenced");
+    disaster_run_until(d, has_settled,
+                       "the survivors do not converge, or a lost node is not fenced");
     disaster_check_rows(d);
     d->counts->recoveries++;
 }
@@ -378,10 +414,10 @@ static bool all_rejoin(struct disaster *d)
     bool is_complete = false;
     for (size_t i = 0; i < d->world->node_count; i++) {
         struct node *n = d->nodes[i].node;
-        if (answers(n) && member_is_fenced(n->member)) {
+        if (disaster_answers(n) && member_is_fenced(n->member)) {
             request_action(n, TIDEMARK__V1__RECOVER_ACTION__RECOVER_REJOIN, NULL);
         }
-        is_complete |= d->nodes[i].is_survivor && answers(n) &&
+        is_complete |= d->nodes[i].is_survivor && disaster_answers(n) &&
                        member_configuration(n->member)->count == d->world->node_count;
     }
     return is_complete;
@@ -417,7 +453,7 @@ static void try_a_copy(struct disaster *d)
     world_run_for(w, 200 * WORLD_MS);
     node_crash(n, false);
     for (size_t i = 1; i < w->node_count; i++) {
-        if (!answers(&w->nodes[i])) {
+        if (!disaster_answers(&w->nodes[i])) {
             world_fail(w, "a trial copy has fenced %s", w->nodes[i].name);
         }
     }
@@ -429,14 +465,18 @@ static void strike(struct disaster *d)
     struct world *w = d->world;
     /* Rule S3: two operators each take one node for the only survivor. */
     d->cluster_count_max = 2;
-    (void)operate(d, &d->nodes[0]);
-    (void)operate(d, &d->nodes[1]);
+    (void)disaster_operate(d, (struct disaster_command){.endpoints = 1});
+    (void)disaster_operate(d, (struct disaster_command){.endpoints = 2});
     /* Rule S2: the first survivor falls behind. */
     fake_net_partition(w->net, (unsigned[WORLD_NODES_MAX]){1}, w->now_us);
     run_ticks(d, random_below(&w->random, 12));
-    d->was_wiped = w->replica_count == 0 && one_in(d, 4);
-    d->is_partition = !d->was_wiped && one_in(d, 2);
-    set_away(d, true);
+    d->was_wiped = disaster_one_in(d, 4);
+    d->is_partition = !d->was_wiped && disaster_one_in(d, 2);
+    disaster_set_away(d, true);
+    if (d->was_wiped && w->replica_count > 0) {
+        disaster_start_empty_voters(d);
+        return;
+    }
     for (size_t i = 0; i < w->node_count && d->was_wiped; i++) {
         if (!d->nodes[i].is_survivor) {
             node_wipe(&w->nodes[i]);
@@ -501,12 +541,14 @@ void disaster_play(uint64_t seed, unsigned weaken, bool verbose, struct disaster
     d->world = w;
     d->counts = counts;
     prepare(d, c);
-    if (w->replica_count > 0 && one_in(d, 8)) {
+    if (w->replica_count > 0 && disaster_one_in(d, 8)) {
         try_a_copy(d);
     }
+    disaster_recover_needlessly(d);
+    disaster_abandon_recovery(d);
     strike(d);
     recover_and_check(d);
-    if (!d->was_wiped && one_in(d, 5)) {
+    if (!d->was_wiped && disaster_one_in(d, 5)) {
         for (size_t i = 0; i < w->node_count; i++) {
             d->nodes[i].is_survivor = !d->nodes[i].is_survivor;
         }
@@ -514,8 +556,12 @@ void disaster_play(uint64_t seed, unsigned weaken, bool verbose, struct disaster
         recover_and_check(d);
         counts->undone++;
     }
-    d->faults_left = 2;
-    run_until(d, all_rejoin, "a fenced node does not rejoin");
+    if (d->was_wiped && w->replica_count > 0) {
+        disaster_start_empty_voters(d);
+    } else {
+        d->faults_left = 2;
+        disaster_run_until(d, all_rejoin, "a fenced node does not rejoin");
+    }
     for (size_t i = 0; i < w->node_count; i++) {
         if (w->nodes[i].up) {
             node_crash(&w->nodes[i], false);
@@ -536,4 +582,8 @@ void disaster_print(const struct disaster_counts *c)
                  c->crashes[SUCCESSION_SALVAGE], c->crashes[SUCCESSION_JOIN],
                  c->crashes[SUCCESSION_SET_ASIDE], c->crashes[SUCCESSION_INSTALL],
                  c->crashes[SUCCESSION_NONE], c->new_writes, c->late_writes);
+    (void)printf(
+        "mistakes: on a healthy cluster %" PRIu64 " on an old copy %" PRIu64 " abandoned %" PRIu64
+        "; long copies %" PRIu64 "; empty voters that hear %" PRIu64 ", that do not %" PRIu64 "\n",
+        c->needless, c->old_copies, c->abandoned, c->long_copies, c->empty_heard, c->empty_unheard);
 }

@@ -48,7 +48,8 @@ static void on_written(struct member_request *r, const struct member_reply *repl
     if (reply->code != ERR_OK || dn->row == NULL) {
         return;
     }
-    *dn->row = (struct disaster_row){cluster_of(dn->node), reply->index};
+    *dn->row = (struct disaster_row){cluster_of(dn->node), reply->index,
+                                     dn->is_survivor ? d->seed_requests : 0};
     if (dn->met_cluster > dn->row->cluster) {
         world_fail(d->world, "%s has met the new cluster, and acknowledges for the old one",
                    dn->node->name);
@@ -109,16 +110,29 @@ void disaster_write(struct disaster_node *dn)
 
 /* --- at every step --- */
 
-void disaster_note_hello(struct node *n, const struct peer_hello *hello)
+static bool has_later_link(const struct node *n, const struct peer_hello *hello)
+{
+    for (size_t i = 0; i < n->world->node_count; i++) {
+        const struct link *l = &n->links[i];
+        if (l->announced && l->hello.directory_id == hello->directory_id &&
+            l->hello.start_counter > hello->start_counter) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool disaster_note_hello(struct node *n, const struct peer_hello *hello)
 {
     struct disaster *d = n->world->disaster;
     if (d == NULL || member_is_ending(n->member)) {
-        return;
+        return true;
     }
     size_t cluster = find_cluster(d, hello->cluster_id);
     if (cluster < d->cluster_count && cluster > d->nodes[n->number].met_cluster) {
         d->nodes[n->number].met_cluster = cluster;
     }
+    return !d->drops_older_hellos || !has_later_link(n, hello);
 }
 
 static void note_sequence(struct disaster_cluster *c, const struct node *n)
@@ -140,6 +154,9 @@ void disaster_check_node(struct disaster_node *dn)
     if (member_hard(m)->cluster_id == 0) {
         return;
     }
+    if (d->needs_no_recovery && (cluster > 0 || member_is_fenced(m))) {
+        world_fail(d->world, "%s has lost a healthy cluster that could be reached", n->name);
+    }
     if (cluster == d->cluster_count_max) {
         world_fail(d->world, "%s has started a second successor", n->name);
     }
@@ -154,7 +171,7 @@ void disaster_check_node(struct disaster_node *dn)
         world_fail(d->world, "%s commits alone under the old cluster's id", n->name);
     }
     if (cluster + 1 == d->cluster_count && member_is_mistaken_for_peer(m)) {
-        world_fail(d->world, "the old cluster blocks the writes of %s", n->name);
+        world_fail(d->world, "another cluster blocks the writes of %s", n->name);
     }
     if (cluster == 0 && m->replica != NULL) {
         struct replica_status s = replica_status(m->replica);
@@ -206,6 +223,11 @@ static void check_survivor(const struct disaster *d, const struct node *n)
             world_fail(d->world, "%s lacks row %zu, which the new cluster has acknowledged",
                        n->name, i);
         }
+        if (r->seed_requests == d->seed_requests) {
+            world_fail(d->world,
+                       "%s lacks row %zu, which a survivor acknowledged during the recovery",
+                       n->name, i);
+        }
         if (r->cluster == 0 && r->index <= d->inherited_index) {
             world_fail(d->world, "%s lacks row %zu, which a survivor had stored", n->name, i);
         }
@@ -218,7 +240,7 @@ void disaster_check_rows(struct disaster *d)
     for (size_t i = 0; i < d->world->node_count; i++) {
         if (d->nodes[i].is_survivor) {
             check_survivor(d, d->nodes[i].node);
-        } else {
+        } else if (!d->nodes[i].is_stranger) {
             mark_rows(d->nodes[i].node, has);
             d->counts->fenced++;
         }

@@ -88,8 +88,9 @@ static void take_frame(struct node *n, size_t peer, struct bytes frame)
             world_fail(n->world, "%s: a hello can't be decoded: %s", n->name, e.text);
         }
         l->offer = n->incarnation * WORLD_OFFERS_MAX + peer + 1;
-        disaster_note_hello(n, &l->hello);
-        member_hello(n->member, l->offer, &l->hello);
+        if (disaster_note_hello(n, &l->hello)) {
+            member_hello(n->member, l->offer, &l->hello);
+        }
         break;
     case LINK_ACCEPT:
         l->accepted_by = true;

@@ -138,6 +138,7 @@ static void open_member(struct node *n)
         .client_address = n->address,
         .peers = peers,
         .peer_count = peer_count,
+        .listens_first = w->disaster != NULL,
         .wal_level = w->node_count == 1 && w->seed % 4 < 2 ? WAL_LEVEL_SYNC : WAL_LEVEL_BYRL,
         .log_keep = w->log_keep,
         .part_size = w->part_size,

@@ -180,6 +180,7 @@ static enum err_code install_staging(struct steps *s, struct err *e)
         return code;
     }
     s->file->notice = s->file->next;
+    s->file->is_held = false;
     s->file->next = (struct succession_notice){0};
     log_info(s->options->log, "node", "succession",
              "cluster=%016" PRIx64 " old_data=lost/before-%016" PRIx64, s->file->notice.cluster_id,

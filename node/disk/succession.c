@@ -22,6 +22,7 @@ enum {
     FIELD_UNFINISHED,
     FIELD_ARCHIVE_WAS_ON,
     FIELD_FAILURE,
+    FIELD_HELD,
 };
 
 static const char succession_name[] = "succession";
@@ -52,6 +53,7 @@ void succession_encode(const struct succession *s, struct buf *out)
     wire_put_uint(out, FIELD_UNFINISHED, s->is_unfinished ? 1 : 0);
     wire_put_uint(out, FIELD_ARCHIVE_WAS_ON, s->archive_was_on ? 1 : 0);
     wire_put_str(out, FIELD_FAILURE, s->failure);
+    wire_put_uint(out, FIELD_HELD, s->is_held ? 1 : 0);
 }
 
 static bool read_addresses(struct bytes fields, struct succession *out)
@@ -85,6 +87,7 @@ bool succession_decode(struct bytes fields, struct succession *out)
         wire_to_bool(FIELD_UNFINISHED, &out->is_unfinished),
         wire_to_bool(FIELD_ARCHIVE_WAS_ON, &out->archive_was_on),
         wire_to_str(FIELD_FAILURE, out->failure, sizeof out->failure),
+        wire_to_bool(FIELD_HELD, &out->is_held),
     };
     if (!WIRE_READ(fields, targets) || step > SUCCESSION_INSTALL || out->name[0] == '\0' ||
         out->sequence_leaps > SUCCESSION_IDS_MAX) {

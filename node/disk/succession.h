@@ -32,6 +32,8 @@ struct succession {
     uint64_t time_ms;                   /* when the node learned of the recovery, since 1970 */
     size_t address_count;
     char addresses[LIMIT_NODES_MAX][LIMIT_ADDRESS_SIZE_MAX + 1]; /* of the old members */
+    /* The node has left its cluster for a recovery (rule S12). Release 0.6.0 skips this field. */
+    bool is_held;
 
     /* Only on the seed. */
     bool accepts_damage;

@@ -114,6 +114,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .client_address = c->advertise_client,
         .peers = peers,
         .peer_count = c->peers.count,
+        .listens_first = true,
         .wal_level = c->wal_level,
         .is_wal_level_default = !c->wal_level_given,
         .recovery_grace_ms = c->recovery_grace_ms,

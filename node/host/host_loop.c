@@ -207,6 +207,11 @@ static void net_refused(void *context, uint64_t id, const struct peer_refusal *r
     member_refused(((struct host *)context)->member, id, refusal);
 }
 
+static void net_answered(void *context, const struct peer_hello *hello)
+{
+    member_peer_answered(((struct host *)context)->member, hello);
+}
+
 static uint64_t net_nonce_of(void *context, uint64_t start_counter)
 {
     return member_nonce_of(((struct host *)context)->member, start_counter);
@@ -221,6 +226,7 @@ const struct peer_events host_loop_net_events = {
     .arriving = net_arriving,
     .refused = net_refused,
     .nonce_of = net_nonce_of,
+    .answered = net_answered,
 };
 
 /* --- event loop iterations --- */

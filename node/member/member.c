@@ -253,6 +253,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     }
     m->options.wal_level = o->wal_level;
     m->options.is_wal_level_default = o->is_wal_level_default;
+    m->options.listens_first = o->listens_first;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.pages_all_keys = o->pages_all_keys;
     m->options.audits_state = o->audits_state;

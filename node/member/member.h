@@ -74,6 +74,9 @@ struct member_options {
     size_t peer_count;         /* 0: a standalone node */
     unsigned wal_level;        /* the initial WAL level of a new standalone node: 0..3 */
     bool is_wal_level_default; /* no option names that level, which is therefore sync */
+    /* An empty node gives a survivor time to dial it, before it founds a cluster with its peers
+     * (rule S15). True in production. */
+    bool listens_first;
     /* Exactly this many entries are kept below a checkpoint for slow followers. 0: 1,024, and more
      * as far as max_slot_wal_keep_size allows. */
     uint64_t log_keep;
@@ -162,6 +165,8 @@ uint64_t member_nonce_of(const struct member *m, uint64_t start_counter);
 void member_hello(struct member *m, uint64_t offer, const struct peer_hello *hello);
 /* A peer has refused our Hello. 'peer_id' is 0 if it did not identify itself. */
 void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusal *refusal);
+/* The hello that came with a refusal. */
+void member_peer_answered(struct member *m, const struct peer_hello *hello);
 /* The link to a peer is up: both sides have accepted each other. */
 void member_peer_up(struct member *m, const struct peer_hello *hello);
 void member_peer_down(struct member *m, uint64_t peer_id);

@@ -59,6 +59,7 @@
 #include "node/member/membership/member_fence.h"
 #include "node/member/membership/member_leadership.h"
 #include "node/member/membership/member_manage.h"
+#include "node/member/membership/member_reach.h"
 #include "node/member/membership/member_succession.h"
 #include "node/member/membership/member_upgrade.h"
 #include "node/member/repair/member_contradiction.h"
@@ -81,6 +82,7 @@ struct member_config {
     uint32_t cluster_version_new;
     uint32_t cluster_version_max;
     uint64_t log_keep;
+    bool listens_first;
     bool audits_state;
     bool pages_all_keys;
     bool users_end_links;
@@ -155,6 +157,7 @@ struct member {
     struct member_leadership leadership;
     struct member_upgrade upgrade;
     struct member_succession succession;
+    struct member_reach reach;
     struct member_fence fence;
 
     /* checkpoint/ */

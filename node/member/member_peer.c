@@ -135,6 +135,10 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
     if (member_is_ending(m)) {
         return;
     }
+    if (m->succession.file.is_held) { /* the hello was accepted before the hold */
+        m->host.disconnect(m->host.context, hello->directory_id, "this node is held");
+        return;
+    }
     struct peer *p = member_peer_add(m, hello->directory_id);
     if (p == NULL) {
         m->host.disconnect(m->host.context, hello->directory_id, "too many peers");
@@ -167,6 +171,7 @@ void member_peer_down(struct member *m, uint64_t peer_id)
     log_info(m->log, "node", "peer-down", "peer=%016" PRIx64 " name=%s", p->id, p->name);
     p->connected = false;
     p->unreachable = true;
+    member_reach_forget(m, peer_id);
     member_forwards_lost(m, peer_id);
     member_locks_peer_down(m, peer_id);
     tier_mover_peer_down(m, peer_id);

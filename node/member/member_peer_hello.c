@@ -208,6 +208,7 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
     if (member_is_ending(m)) {
         return;
     }
+    member_reach_hello(m, hello);
     struct identity_view view = view_of(m);
     struct identity_judgement judgement;
     identity_judge(&view, hello, &judgement);

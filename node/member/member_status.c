@@ -158,6 +158,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
         (void)snprintf(dst, size, "%s", m->fence.text);
         return;
     }
+    if (member_succession_message(m, dst, size) || member_reach_message(m, dst, size)) {
+        return;
+    }
     bool refused = member_is_refused(m);
     (void)snprintf(dst, size, "%s%s%s", m->message, m->message[0] != '\0' && refused ? "; " : "",
                    refused ? m->peers.refused : "");

@@ -25,15 +25,17 @@ static void site_init(struct site *s)
         s->list[i] = &s->peers[i];
     }
     for (size_t i = 0; i < 2; i++) {
-        s->b[i] = (Tidemark__V1__RecoverResponse){.id = i + 1,
-                                                  .name = s->peers[i].name,
-                                                  .cluster_id = 7,
-                                                  .settled = true,
-                                                  .last_term = 2,
-                                                  .last_index = 50,
-                                                  .cluster_version = 6,
-                                                  .peers = s->list,
-                                                  .n_peers = 3};
+        s->b[i] =
+            (Tidemark__V1__RecoverResponse){.id = i + 1,
+                                            .name = s->peers[i].name,
+                                            .cluster_id = 7,
+                                            .settled = true,
+                                            .last_term = 2,
+                                            .last_index = 50,
+                                            .cluster_version = 6,
+                                            .hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_ON,
+                                            .peers = s->list,
+                                            .n_peers = 3};
     }
 }
 
@@ -231,6 +233,108 @@ TEST(recovery_plan, a_recovered_cluster_can_rehearse_its_next_disaster)
     expect_step(&s, RECOVERY_STEP_WAIT, "has a leader");
     s.wish.is_dry = true;
     expect_step(&s, RECOVERY_STEP_SEED, "");
+}
+
+TEST(recovery_plan, a_node_that_answers_without_a_link_is_running)
+{
+    struct site s;
+    site_init(&s);
+    s.peers[2].answers = true;
+    expect_step(&s, RECOVERY_STEP_WAIT, "a1 is running and answers b1");
+    s.b[0].last_index = s.b[1].last_index = s.b[0].last_term = s.b[1].last_term = 0;
+    expect_step(&s, RECOVERY_STEP_WAIT, "a1 is running");
+    s.peers[0].answers = true;
+    expect_step(&s, RECOVERY_STEP_WAIT, "b1 runs twice");
+}
+
+/* --- holds --- */
+
+TEST(recovery_plan, every_survivor_that_serves_is_held_before_the_seed)
+{
+    struct site s;
+    site_init(&s);
+    s.b[1].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_OFF;
+    expect_step(&s, RECOVERY_STEP_HOLD, "");
+    s.wish.is_dry = true;
+    expect_step(&s, RECOVERY_STEP_SEED, "");
+}
+
+TEST(recovery_plan, a_fenced_node_and_a_spare_without_a_login_need_no_hold)
+{
+    struct site s;
+    site_init(&s);
+    s.b[1] = (Tidemark__V1__RecoverResponse){.id = 2, .name = s.peers[1].name, .settled = true};
+    expect_step(&s, RECOVERY_STEP_SEED, "");
+    site_init(&s);
+    s.b[0].hold = s.b[1].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_UNSUPPORTED;
+    s.b[0].successor_id = s.b[1].successor_id = 8;
+    s.wish.undoes = true;
+    expect_step(&s, RECOVERY_STEP_SEED, "");
+}
+
+TEST(recovery_plan, no_survivor_is_held_for_a_recovery_that_is_refused)
+{
+    struct site s;
+    site_init(&s);
+    s.b[0].hold = s.b[1].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_OFF;
+    s.b[1].has_leader = true;
+    expect_step(&s, RECOVERY_STEP_WAIT, "b2 has a leader");
+    s.b[1].has_leader = false;
+    s.wish.lost = "";
+    expect_step(&s, RECOVERY_STEP_REFUSE, "a1 is not named");
+    s.wish.lost = "a1";
+    s.peers[0].voter = s.peers[1].voter = true;
+    expect_step(&s, RECOVERY_STEP_WAIT, "are a majority");
+}
+
+TEST(recovery_plan, a_survivor_that_has_moved_on_prevents_a_cancellation)
+{
+    struct site s;
+    site_init(&s);
+    s.wish.cancels = true;
+    s.b[0].settled = false;
+    expect_step(&s, RECOVERY_STEP_WAIT, "b1 is starting");
+    s.b[0].settled = true;
+    s.b[0].cluster_id = s.b[0].successor_id = 8;
+    expect_step(&s, RECOVERY_STEP_REFUSE, "different clusters");
+    s.b[0].cluster_id = 7;
+    expect_step(&s, RECOVERY_STEP_REFUSE, "b1 is fenced");
+}
+
+TEST(recovery_plan, an_older_release_is_refused_before_any_hold_unless_it_is_alone)
+{
+    struct site s;
+    site_init(&s);
+    s.b[0].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_OFF;
+    s.b[1].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_UNSUPPORTED;
+    expect_step(&s, RECOVERY_STEP_REFUSE, "b2 runs release 0.6.0");
+    s.wish.lost = "a1,b1";
+    s.peers[0].connected = false;
+    const struct recovery_survey alone = {1, {&s.b[1]}};
+    EXPECT_UINT(recovery_plan_next(&alone, &s.wish).kind, RECOVERY_STEP_SEED);
+}
+
+TEST(recovery_plan, a_cancellation_needs_every_survivor_and_releases_the_seed_first)
+{
+    struct site s;
+    site_init(&s);
+    s.wish.cancels = true;
+    s.peers[2].answers = true;
+    s.b[1].last_index++;
+    struct recovery_survey survey = {1, {&s.b[0]}};
+    EXPECT_CONTAINS(recovery_plan_next(&survey, &s.wish).text, "b2 is not named");
+    survey.count = 2;
+    EXPECT_UINT(recovery_plan_next(&survey, &s.wish).kind, RECOVERY_STEP_WAIT);
+    survey.reports[1] = &s.b[1];
+    for (size_t i = 2; i-- > 0;) {
+        struct recovery_plan plan = recovery_plan_next(&survey, &s.wish);
+        EXPECT_UINT(plan.kind, RECOVERY_STEP_RELEASE);
+        EXPECT_UINT(plan.target, i);
+        s.b[i].hold = TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_OFF;
+    }
+    expect_step(&s, RECOVERY_STEP_DONE, "");
+    s.b[1].unfinished = s.b[1].has_leader = true;
+    expect_step(&s, RECOVERY_STEP_REFUSE, "cannot be cancelled");
 }
 
 /* --- after the seed --- */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Rules S1 to S10. Without each, some seed fails in the stated way. sim.recovery plays the seeds with
+/* Rules S1 to S16. Without each, some seed fails in the stated way. sim.recovery plays the seeds with
  * all rules. */
 #include <inttypes.h>
 
@@ -80,4 +80,34 @@ TEST(disaster, s9_sequences_leap)
 TEST(disaster, s10_an_old_node_that_meets_the_successor_is_fenced)
 {
     expect_failure_without("fence", "has met the new cluster");
+}
+
+TEST(disaster, s11_a_node_that_answers_is_not_lost)
+{
+    expect_failure_without("answers", "a healthy cluster that could be reached");
+}
+
+TEST(disaster, s12_the_survivors_leave_before_the_copy)
+{
+    expect_failure_without("hold", "acknowledged during the recovery");
+}
+
+TEST(disaster, s13_a_hold_outlasts_a_restart)
+{
+    expect_failure_without("hold-stored", "acknowledged during the recovery");
+}
+
+TEST(disaster, s14_no_hold_ends_while_a_survivor_may_copy)
+{
+    expect_failure_without("cancel", "acknowledged during the recovery");
+}
+
+TEST(disaster, s15_empty_nodes_that_hear_a_survivor_found_nothing)
+{
+    expect_failure_without("no-founding", "has founded a second cluster");
+}
+
+TEST(disaster, s16_a_cluster_at_the_old_addresses_blocks_no_write)
+{
+    expect_failure_without("strangers", "blocks the writes");
 }

@@ -376,7 +376,7 @@ void member_bootstrap_request(struct member *m, uint64_t peer_id, struct bytes q
 {
     struct bootstrap_question *q = mem_zalloc(sizeof *q);
     struct err e;
-    if (bootstrap_question_decode(question, q, &e) == ERR_OK) {
+    if (bootstrap_question_decode(question, q, &e) == ERR_OK && !member_reach_bars_founding(m)) {
         struct bootstrap_event ev = {.type = BOOTSTRAP_QUESTION, .question = q};
         step_bootstrap(m, peer_id, &ev);
     }
@@ -387,7 +387,8 @@ void member_bootstrap_response(struct member *m, struct bytes answer)
 {
     struct bootstrap_answer *a = mem_zalloc(sizeof *a);
     struct err e;
-    if (bootstrap_answer_decode(answer, a, &e) == ERR_OK) {
+    if (bootstrap_answer_decode(answer, a, &e) == ERR_OK &&
+        !(a->empty && member_reach_bars_founding(m))) {
         struct bootstrap_event ev = {.type = BOOTSTRAP_ANSWER, .answer = a};
         step_bootstrap(m, 0, &ev);
     }

@@ -12,11 +12,32 @@
 /* The old addresses are given up in the end, because other clusters may come to use them. */
 #define OLD_ADDRESSES_MS (UINT64_C(30) * 24 * 3600 * 1000)
 
+static const char held_text[] =
+    "this node has left its cluster for a recovery; repeat 'tidemark recover' to finish that, or "
+    "add --cancel to let the node return";
+
+bool member_succession_message(const struct member *m, char *dst, size_t size)
+{
+    if (m->succession.file.is_held) {
+        (void)snprintf(dst, size, "%s", held_text);
+    }
+    return m->succession.file.is_held;
+}
+
+static void log_hold(const struct member *m)
+{
+    if (m->succession.file.is_held) {
+        log_warn(m->log, "node", "held", "reason=\"%s\"", held_text);
+    }
+}
+
 void member_succession_open(struct member *m)
 {
     m->succession.file = *storage_succession(m->storage);
     m->succession.opened_ms = m->now_ms;
+    m->succession.file.is_held &= !storage_is_weakened(m->storage, SUCCESSION_WEAKEN_HOLD_STORED);
     member_fence_open(m);
+    log_hold(m);
 }
 
 /* --- the file --- */
@@ -38,7 +59,9 @@ static void work_succession(struct job *job)
 
 static void done_succession(struct job *job)
 {
-    (void)member_job_ended(((struct succession_job *)job)->member, job);
+    struct member *m = ((struct succession_job *)job)->member;
+    m->succession.stores_out--;
+    (void)member_job_ended(m, job);
     mem_free(job);
 }
 
@@ -48,6 +71,7 @@ static void store_succession(struct member *m)
     j->member = m;
     j->file = m->succession.file;
     memcpy(j->file.name, member_hard(m)->name, sizeof j->file.name);
+    m->succession.stores_out++;
     member_submit(m, &j->job, LANE_LOG, work_succession, done_succession);
 }
 
@@ -116,6 +140,7 @@ void member_succession_hear(struct member *m, const struct succession_notice *no
     } else if (is_replaced && is_newer &&
                !storage_is_weakened(m->storage, SUCCESSION_WEAKEN_FENCE)) {
         *known = *notice;
+        m->succession.file.is_held = false;
         leave_cluster(m, SUCCESSION_NONE, "a recovery has replaced this node's cluster");
     }
 }
@@ -138,6 +163,15 @@ void member_succession_judge(const struct member *m, const struct peer_hello *he
                        "%s belongs to cluster %016" PRIx64 ", which a recovery has replaced",
                        is_old ? hello->name : own->name,
                        is_old ? hello->cluster_id : own->cluster_id);
+    } else if (m->succession.file.is_held) {
+        judgement->verdict = IDENTITY_BAD;
+        (void)snprintf(judgement->text, sizeof judgement->text,
+                       "%s has left its cluster for 'tidemark recover'", own->name);
+    } else if (judgement->verdict == IDENTITY_FOREIGN && known->cluster_id == own->cluster_id &&
+               hello->notice.cluster_id == 0 &&
+               !storage_is_weakened(m->storage, SUCCESSION_WEAKEN_STRANGERS)) {
+        /* A node with the notice of its own cluster has not lost its disk (rule S16). */
+        judgement->verdict = IDENTITY_BAD;
     }
 }
 
@@ -150,7 +184,7 @@ size_t member_succession_dial_count(const struct member *m)
 
 /* --- requests --- */
 
-/* Checks rule S3 again, because the old nodes may have returned since the plan was made. */
+/* Checks rules S3 and S11 again, because the old nodes may have returned since the plan was made. */
 static enum err_code check_cut_off(const struct member *m, const struct succession_ids *survivors,
                                    struct err *e)
 {
@@ -167,7 +201,61 @@ static enum err_code check_cut_off(const struct member *m, const struct successi
                            p->name);
         }
     }
+    for (size_t i = 0; i < MEMBER_ANSWERS_MAX; i++) {
+        const struct member_answer *a = member_reach_answer(m, i);
+        if (a != NULL &&
+            (a->id == member_hard(m)->directory_id || !succession_ids_have(survivors, a->id))) {
+            return err_set(e, ERR_STATE, "%s is running; name it as a survivor, or stop it",
+                           a->name);
+        }
+    }
     return ERR_OK;
+}
+
+static enum err_code read_survivors(const struct member *m,
+                                    const Tidemark__V1__RecoverRequest *request,
+                                    struct succession_ids *out, struct err *e)
+{
+    for (size_t i = 0; i < request->n_survivors; i++) {
+        succession_ids_add(out, request->survivors[i]);
+    }
+    if (request->n_survivors > LIMIT_VOTERS_MAX ||
+        !succession_ids_have(out, member_hard(m)->directory_id)) {
+        return err_set(e, ERR_STATE, "the survivors must be at most %d nodes, and include this one",
+                       LIMIT_VOTERS_MAX);
+    }
+    return ERR_OK;
+}
+
+static enum err_code hold(struct member *m, const Tidemark__V1__RecoverRequest *request,
+                          struct err *e)
+{
+    struct succession_ids survivors = {0};
+    if (read_survivors(m, request, &survivors, e) != ERR_OK ||
+        check_cut_off(m, &survivors, e) != ERR_OK) {
+        return ERR_STATE;
+    }
+    if (m->succession.file.is_held || member_is_fenced(m)) {
+        return ERR_OK;
+    }
+    m->succession.file.is_held = true;
+    store_succession(m);
+    log_hold(m);
+    for (size_t i = 0; i < m->peers.count; i++) {
+        if (m->peers.items[i].connected) {
+            m->host.disconnect(m->host.context, m->peers.items[i].id, "this node is held");
+        }
+    }
+    return ERR_OK;
+}
+
+static void release(struct member *m)
+{
+    if (m->succession.file.is_held) {
+        m->succession.file.is_held = false;
+        store_succession(m);
+        log_info(m->log, "node", "released", "cluster=%016" PRIx64, member_hard(m)->cluster_id);
+    }
 }
 
 static enum err_code become_seed(struct member *m, const Tidemark__V1__RecoverRequest *request,
@@ -176,13 +264,8 @@ static enum err_code become_seed(struct member *m, const Tidemark__V1__RecoverRe
     struct succession *f = &m->succession.file;
     const struct hard_state *own = member_hard(m);
     struct succession_notice next = {0};
-    for (size_t i = 0; i < request->n_survivors; i++) {
-        succession_ids_add(&next.survivors, request->survivors[i]);
-    }
-    if (request->n_survivors > LIMIT_VOTERS_MAX ||
-        !succession_ids_have(&next.survivors, own->directory_id)) {
-        return err_set(e, ERR_STATE, "the survivors must be at most %d nodes, and include this one",
-                       LIMIT_VOTERS_MAX);
+    if (read_survivors(m, request, &next.survivors, e) != ERR_OK) {
+        return ERR_STATE;
     }
     if (!member_has_read_logs(m) || own->cluster_id == 0) {
         return err_set(e, ERR_UNAVAILABLE, "this node is starting; retry");
@@ -192,6 +275,12 @@ static enum err_code become_seed(struct member *m, const Tidemark__V1__RecoverRe
     }
     if (check_cut_off(m, &next.survivors, e) != ERR_OK) {
         return ERR_STATE;
+    }
+    if (next.survivors.count > 1 && !f->is_held && !member_is_fenced(m) &&
+        !storage_is_weakened(m->storage, SUCCESSION_WEAKEN_HOLD)) {
+        return err_set(e, ERR_STATE,
+                       "the survivors have not left the old cluster; repeat 'tidemark recover' "
+                       "with the program of this node's release");
     }
     /* The last place is kept for this node's own cluster. */
     succession_ids_add(&next.replaced, f->notice.cluster_id);
@@ -221,6 +310,11 @@ enum err_code member_succession_act(struct member *m, const Tidemark__V1__Recove
     }
     switch (request->action) {
     case TIDEMARK__V1__RECOVER_ACTION__RECOVER_REPORT:
+        return ERR_OK;
+    case TIDEMARK__V1__RECOVER_ACTION__RECOVER_HOLD:
+        return hold(m, request, e);
+    case TIDEMARK__V1__RECOVER_ACTION__RECOVER_RELEASE:
+        release(m);
         return ERR_OK;
     case TIDEMARK__V1__RECOVER_ACTION__RECOVER_SEED:
         return become_seed(m, request, e);

@@ -20,13 +20,26 @@ bool member_has_live_leader(const struct member *m)
                                    member_age_ms(m) < UINT64_C(4) * m->settings.election_ms);
 }
 
+static const struct member_answer *find_answer(const struct member *m, uint64_t id)
+{
+    for (size_t i = 0; i < MEMBER_ANSWERS_MAX; i++) {
+        const struct member_answer *a = member_reach_answer(m, i);
+        if (a != NULL && a->id == id) {
+            return a;
+        }
+    }
+    return NULL;
+}
+
 static void put_peer(const struct member *m, uint64_t id, struct buf *out)
 {
+    const struct member_answer *answer = find_answer(m, id);
     struct member_name name = member_name_of(m, id);
     Tidemark__V1__RecoverPeer peer;
     tidemark__v1__recover_peer__init(&peer);
     peer.id = id;
-    peer.name = name.text;
+    peer.name = answer != NULL ? message_text(answer->name) : name.text;
+    peer.answers = answer != NULL;
     peer.member = configuration_find(&m->configuration, id) != NULL;
     peer.voter = configuration_is_voter(&m->configuration, id);
     peer.connected = member_peer_connected(m, id);
@@ -44,6 +57,13 @@ static void put_lists(const struct member *m, struct buf *out)
         const struct peer *p = &m->peers.items[i];
         if (p->connected && configuration_find(&m->configuration, p->id) == NULL) {
             put_peer(m, p->id, out);
+        }
+    }
+    for (size_t i = 0; i < MEMBER_ANSWERS_MAX; i++) {
+        const struct member_answer *a = member_reach_answer(m, i);
+        if (a != NULL && !member_peer_connected(m, a->id) &&
+            configuration_find(&m->configuration, a->id) == NULL) {
+            put_peer(m, a->id, out);
         }
     }
     struct slots *slots = m->db != NULL ? change_log_slots(m->db) : NULL;
@@ -81,7 +101,10 @@ void member_succession_report(struct member *m, struct buf *out)
     r.id = status.directory_id;
     r.name = status.name;
     r.cluster_id = status.cluster_id;
-    r.settled = member_has_read_logs(m) && m->now_ms >= m->succession.opened_ms + SETTLE_MS;
+    r.settled = member_has_read_logs(m) && m->now_ms >= m->succession.opened_ms + SETTLE_MS &&
+                m->succession.stores_out == 0;
+    r.hold = f->is_held ? TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_ON
+                        : TIDEMARK__V1__RECOVER_HOLD__RECOVER_HOLD_OFF;
     r.has_leader = member_has_live_leader(m);
     r.healthy = status.healthy;
     r.damaged = m->state == MEMBER_REPAIRING || m->fence.phase == FENCE_DAMAGED ||

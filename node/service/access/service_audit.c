@@ -55,7 +55,7 @@ static bool is_routine(const char *method)
 static void write_recover(const struct service *s, const struct grpc_call *call,
                           struct bytes message)
 {
-    static const char *const names[] = {"", "seed", "finish", "rejoin"};
+    static const char *const names[] = {"", "seed", "finish", "rejoin", "hold", "release"};
     uint64_t action = 0;
     if (!wire_read_one(message, wire_to_uint(PB_RECOVER_REQUEST_ACTION, &action)) || action != 0) {
         write_call(s, call, bytes_str(names[action < SQL_COUNT(names) ? action : 0]), true);
