@@ -137,6 +137,23 @@ static void add_silence(struct findings *list, const Tidemark__V1__NodeStatusRes
     findings_add(list, &f, n->self->name);
 }
 
+static bool tells_its_cluster(const Tidemark__V1__NodeStatusResponse *n)
+{
+    return n->self != NULL && n->cluster_id != 0 && !is_fenced(n) &&
+           n->role != TIDEMARK__V1__ROLE__ROLE_UNREACHABLE;
+}
+
+bool findings_are_two_clusters(const Tidemark__V1__NodeStatusResponse *a,
+                               const Tidemark__V1__NodeStatusResponse *b)
+{
+    if (!tells_its_cluster(a) || !tells_its_cluster(b)) {
+        return false;
+    }
+    return a->cluster_id != b->cluster_id ||
+           (a->self->id == b->self->id &&
+            strcmp(a->self->client_address, b->self->client_address) != 0);
+}
+
 static void add_stranger(struct findings *list, const char *name, const char *other)
 {
     char summary[ERR_TEXT_SIZE];
@@ -171,12 +188,9 @@ void findings_merge(struct findings *list, Tidemark__V1__NodeStatusResponse *con
                                            hash64(bytes_str(n->security_warning))},
                          n->self->name);
         }
-        if (is_fenced(n) && n->examined) {
-            continue; /* it accepts no writes, and has its own finding */
-        }
-        if (n->cluster_id != 0 && first == NULL) {
+        if (first == NULL && tells_its_cluster(n)) {
             first = n;
-        } else if (n->cluster_id != 0 && n->cluster_id != first->cluster_id) {
+        } else if (first != NULL && findings_are_two_clusters(first, n)) {
             add_stranger(list, n->self->name, first->self->name);
         }
     }

@@ -33,6 +33,11 @@ struct finding {
 
 /* If the list has a finding of that name and variant, this only adds the node to it. */
 void findings_add(struct findings *list, const struct finding *f, const char *node);
+/* Whether clients of the two nodes would see different data: the nodes belong to different
+ * clusters, or run on copies of one directory. A fenced node does not count, because it accepts no
+ * writes. */
+bool findings_are_two_clusters(const Tidemark__V1__NodeStatusResponse *a,
+                               const Tidemark__V1__NodeStatusResponse *b);
 /* Adds what the nodes have found, and what only their status shows. */
 void findings_merge(struct findings *list, Tidemark__V1__NodeStatusResponse *const *nodes,
                     size_t count);

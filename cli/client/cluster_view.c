@@ -8,8 +8,10 @@
 #include <string.h>
 
 #include "base/mem.h"
+#include "proto/findings.h"
 
 static const char status_path[] = "/tidemark.v1.Admin/ClusterStatus";
+static const char node_path[] = "/tidemark.v1.Admin/NodeStatus";
 
 bool cluster_view_is_active(const Tidemark__V1__NodeStatusResponse *n)
 {
@@ -116,10 +118,77 @@ enum err_code cluster_view_ask(struct cli *cli, Tidemark__V1__ClusterStatusRespo
 Tidemark__V1__NodeStatusResponse *cluster_view_ask_node(struct cluster *c, size_t endpoint)
 {
     ProtobufCMessage *message = NULL;
-    enum err_code code =
-        cluster_ask_at(c, endpoint, "/tidemark.v1.Admin/NodeStatus",
-                       &tidemark__v1__node_status_response__descriptor, &message, NULL);
+    enum err_code code = cluster_ask_at(
+        c, endpoint, node_path, &tidemark__v1__node_status_response__descriptor, &message, NULL);
     return code == ERR_OK ? (Tidemark__V1__NodeStatusResponse *)message : NULL;
+}
+
+static bool is_unreachable(const Tidemark__V1__NodeStatusResponse *n)
+{
+    return n->role == TIDEMARK__V1__ROLE__ROLE_UNREACHABLE;
+}
+
+static bool has_responded_at(const Tidemark__V1__ClusterStatusResponse *status, const char *address)
+{
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        const Tidemark__V1__NodeStatusResponse *n = status->nodes[i];
+        if (!is_unreachable(n) && n->self != NULL &&
+            strcmp(n->self->client_address, address) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that hangs has delayed the status already, and shows in it. */
+static uint64_t others_timeout_ms(const Tidemark__V1__ClusterStatusResponse *status)
+{
+    enum { USUAL_MS = 3000, BRIEF_MS = 250 };
+    for (size_t i = 0; i < status->n_nodes; i++) {
+        if (is_unreachable(status->nodes[i])) {
+            return BRIEF_MS;
+        }
+    }
+    return USUAL_MS;
+}
+
+static void note_if_other(const Tidemark__V1__ClusterStatusResponse *status, const char *address,
+                          struct bytes reply, struct cluster_view_others *out)
+{
+    Tidemark__V1__NodeStatusResponse *n =
+        tidemark__v1__node_status_response__unpack(NULL, reply.size, reply.data);
+    for (size_t i = 0; n != NULL && i < status->n_nodes; i++) {
+        if (findings_are_two_clusters(status->nodes[i], n)) {
+            out->endpoints[out->count++] = (struct other_endpoint){address, n->cluster_id};
+            break;
+        }
+    }
+    protobuf_c_message_free_unpacked((ProtobufCMessage *)n, NULL);
+}
+
+void cluster_view_find_others(struct cluster *c, const Tidemark__V1__ClusterStatusResponse *status,
+                              struct cluster_view_others *out)
+{
+    enum { STEP_MS = 50 };
+    const struct endpoint_list *endpoints = cluster_endpoints(c);
+    struct grpc_pending *calls = mem_zalloc(endpoints->given * sizeof *calls);
+    for (size_t i = 0; i < endpoints->given; i++) {
+        if (i != endpoints->current && !has_responded_at(status, endpoints->addresses[i]) &&
+            cluster_channel(c, i, NULL) != NULL) {
+            cluster_start(c, i, &(struct cluster_request){.path = node_path},
+                          others_timeout_ms(status), &calls[i]);
+        }
+    }
+    for (size_t i = 0; i < endpoints->given; i++) {
+        while (calls[i].call != NULL && !calls[i].is_done) {
+            grpc_blocking_step(cluster_loop(c), STEP_MS); /* until the call's deadline at most */
+        }
+        if (calls[i].is_done && grpc_outcome_err(&calls[i].outcome, NULL) == ERR_OK) {
+            note_if_other(status, endpoints->addresses[i], buf_bytes(&calls[i].reply), out);
+        }
+        grpc_pending_clear(&calls[i]);
+    }
+    mem_free(calls);
 }
 
 struct cluster_view_choice cluster_view_prefer_member(struct cluster *c)

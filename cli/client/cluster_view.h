@@ -37,6 +37,19 @@ Tidemark__V1__NodeStatusResponse *cluster_view_ask_node(struct cluster *c, size_
 /* Whether the node leads or follows a leader. */
 bool cluster_view_is_active(const Tidemark__V1__NodeStatusResponse *n);
 
+/* The endpoints that would accept writes for another cluster than the one of a status. */
+struct cluster_view_others {
+    struct other_endpoint {
+        const char *address; /* borrowed from the endpoint list */
+        uint64_t cluster_id; /* the same id means a copy of a member's directory */
+    } endpoints[ENDPOINTS_MAX];
+    size_t count;
+};
+
+/* Asks the user's endpoints that 'status' does not account for, all at once. */
+void cluster_view_find_others(struct cluster *c, const Tidemark__V1__ClusterStatusResponse *status,
+                              struct cluster_view_others *out);
+
 /* All zeros if the user gave only one endpoint. */
 struct cluster_view_choice {
     uint64_t cluster_id; /* of the chosen node; 0: none was chosen */

@@ -21,6 +21,7 @@ struct answer {
     Tidemark__V1__ClusterStatusResponse *cluster; /* owned; NULL with --local */
     Tidemark__V1__NodeStatusResponse *local;      /* owned; set only with --local */
     struct cluster_view_missing missing;
+    struct cluster_view_others others;
 };
 
 static const char *role_name(Tidemark__V1__Role role)
@@ -56,7 +57,11 @@ static bool follow_into_tls(struct cli *cli)
 static enum err_code ask(struct cli *cli, struct answer *a, bool local, struct err *e)
 {
     if (!local) {
-        return cluster_view_ask_once(cli->cluster, &a->cluster, &a->missing, e);
+        enum err_code code = cluster_view_ask_once(cli->cluster, &a->cluster, &a->missing, e);
+        if (code == ERR_OK) {
+            cluster_view_find_others(cli->cluster, a->cluster, &a->others);
+        }
+        return code;
     }
     ProtobufCMessage *message = NULL;
     enum err_code code;
@@ -519,6 +524,15 @@ static void put_json(struct cli *cli, const struct answer *a,
         json_end(&j);
     }
     json_end(&j);
+    json_key(&j, "endpoints_of_other_clusters");
+    json_begin_array(&j);
+    for (size_t i = 0; i < a->others.count; i++) {
+        json_begin_object(&j);
+        json_put_str(&j, "address", a->others.endpoints[i].address);
+        put_id(&j, "cluster_id", a->others.endpoints[i].cluster_id);
+        json_end(&j);
+    }
+    json_end(&j);
     json_end(&j);
     json_finish(&j);
 }
@@ -570,6 +584,21 @@ static void note_recovery_points(struct cli *cli, Tidemark__V1__NodeStatusRespon
     }
 }
 
+static void note_other_clusters(struct cli *cli, const struct answer *a)
+{
+    for (size_t i = 0; i < a->others.count; i++) {
+        const struct other_endpoint *o = &a->others.endpoints[i];
+        cli_note(cli,
+                 "the endpoints are not one cluster: %s %s %016" PRIx64
+                 "; correct the endpoints, or stop that node",
+                 o->address,
+                 o->cluster_id == a->cluster->cluster_id
+                     ? "runs on a copy of a data directory of cluster"
+                     : "belongs to another cluster,",
+                 o->cluster_id);
+    }
+}
+
 static void print(struct cli *cli, const struct answer *a, bool healthy)
 {
     Tidemark__V1__NodeStatusResponse *const *nodes =
@@ -586,6 +615,7 @@ static void print(struct cli *cli, const struct answer *a, bool healthy)
     note_recovery_points(cli, nodes, count);
     note_warnings(cli, nodes, count);
     note_shared_addresses(cli, nodes, count);
+    note_other_clusters(cli, a);
 }
 
 static enum err_code ask_verdict(struct cli *cli, bool *healthy, struct err *e)
@@ -638,7 +668,7 @@ static enum cli_exit show(struct cli *cli)
         print(cli, &a, false);
         return cli_fail(cli, &e);
     }
-    bool healthy = local ? is_sound(a.local) : a.cluster->healthy != 0;
+    bool healthy = local ? is_sound(a.local) : a.cluster->healthy != 0 && a.others.count == 0;
     print(cli, &a, healthy);
     release(&a);
     enum cli_exit exit = cli_done(cli);
@@ -685,8 +715,9 @@ static enum cli_exit run_status(struct cli *cli)
 static const struct flag_definition flags[] = {
     {.name = "check",
      .type = FLAG_SWITCH,
-     .help = "exit with 4 unless there is a leader and every voter is reachable, intact, up to "
-             "date and has free disk space; exit with 3 if no endpoint responds"},
+     .help = "exit with 4 unless the endpoints are one cluster with a leader, and every voter is "
+             "reachable, intact, up to date and has free disk space; exit with 3 if no endpoint "
+             "responds"},
     {.name = "local",
      .type = FLAG_SWITCH,
      .help = "only the node at the first endpoint; with --check it needs no login, and then prints "

@@ -23,7 +23,8 @@ static void add_node(struct doctor_report *r, Tidemark__V1__NodeStatusResponse *
         return;
     }
     size_t i = 0;
-    while (i < r->node_count && r->nodes[i]->self->id != n->self->id) {
+    while (i < r->node_count &&
+           (r->nodes[i]->self->id != n->self->id || findings_are_two_clusters(r->nodes[i], n))) {
         i++;
     }
     if (i == r->node_count) {

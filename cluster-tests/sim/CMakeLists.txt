@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 tidemark_component(NAME sim DEPS base io proto wal raft tsdb rpc locks sql node testkit)
 foreach(name world safety_rules replacement damage damage_grid damage_crashes part_damage
-        sickness disaster)
+        sickness disaster operator)
     set_property(TEST unit.sim.${name} APPEND PROPERTY LABELS slow)
 endforeach()
 add_executable(simulator main_sim.c)
@@ -32,6 +32,8 @@ tidemark_add_ctest(sim.sick sim 600 simulator --sick --seeds 28)
 tidemark_add_ctest(sim.sick.alone sim 600 simulator --sick --nodes 1 --seeds 7)
 # Recoveries from a lost majority; the same.
 tidemark_add_ctest(sim.recovery sim 600 simulator --recovery --seeds 20)
+# An operator's mistakes; the same.
+tidemark_add_ctest(sim.operator sim 600 simulator --operator --seeds 20)
 # Cold parts; the same.
 tidemark_add_ctest(sim.tier sim 600 simulator --tier --seeds 12)
 # Series that retire at every chance; the same.

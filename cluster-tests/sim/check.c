@@ -231,7 +231,7 @@ void check_step(struct node *n)
         return;
     }
     member_check_invariants(n->member);
-    if (n->world->disaster != NULL) {
+    if (world_is_scripted(n->world)) {
         return;
     }
     struct member_status s;

@@ -107,7 +107,7 @@ static void make_alteration(const struct client *c, struct buf *out)
     wire_end(out, column);
 }
 
-static void put_definition(struct buf *out)
+void client_put_definition(struct buf *out)
 {
     size_t table = wire_begin(out, 1);
     wire_put_str(out, 1, "sim");
@@ -237,7 +237,7 @@ static void ask(struct client *c)
         propose(c, COMMAND_CREATE_DATABASE, &body);
         break;
     case CREATE_TABLE:
-        put_definition(&body);
+        client_put_definition(&body);
         propose(c, COMMAND_CREATE_TABLE, &body);
         break;
     case OPEN_SESSION:

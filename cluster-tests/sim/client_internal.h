@@ -89,6 +89,8 @@ struct range {
 
 /* Returns the time of the register row that write k sets. */
 uint64_t client_register_time(const struct world *w, uint64_t k);
+/* The body of the command that creates the table sim.kv. */
+void client_put_definition(struct buf *out);
 /* The fields of a range in a ScanRequest or DeleteRequest. */
 void client_put_range(struct buf *out, const struct range *r);
 void client_make_scan(struct buf *out, const struct range *r);

@@ -5,11 +5,7 @@
 
 #include "node/member/member_internal.h"
 #include "proto/table_steps.h"
-#include "proto/tidemark/v1/data.fields.h"
-#include "proto/wire.h"
-#include "sim/client_internal.h"
 #include "sim/disaster_internal.h"
-#include "tsdb/query/scan_protobuf.h"
 #include "tsdb/state/db.h"
 
 static size_t find_cluster(const struct disaster *d, uint64_t id)
@@ -58,26 +54,6 @@ static void on_written(struct member_request *r, const struct member_reply *repl
     d->counts->late_writes += dn->row->cluster + 1 < d->cluster_count ? 1 : 0;
 }
 
-static void put_row(struct buf *out, uint64_t number)
-{
-    static const char *const columns[] = {"ts", "v"};
-    uint8_t value[8];
-    bytes_put_u64(value, number);
-    wire_put_str(out, PB_WRITE_REQUEST_DATABASE, "sim");
-    wire_put_str(out, PB_WRITE_REQUEST_TABLE, "kv");
-    wire_put_item(out, 4, bytes_str("key"));
-    size_t mark = wire_begin(out, 5);
-    wire_put_item(out, 1, bytes_str("d0"));
-    wire_end(out, mark);
-    wire_put_bytes(out, 6, bytes_of((uint8_t[]){0}, 1));
-    for (size_t i = 0; i < 2; i++) {
-        mark = wire_begin(out, 7);
-        wire_put_str(out, 1, columns[i]);
-        wire_put_bytes(out, 2, bytes_of(value, sizeof value));
-        wire_end(out, mark);
-    }
-}
-
 void disaster_write(struct disaster_node *dn)
 {
     struct world *w = dn->node->world;
@@ -89,7 +65,7 @@ void disaster_write(struct disaster_node *dn)
     struct buf body = {0};
     dn->row = t != NULL && random_chance(&w->random, 1, 5) ? NULL : &d->rows[d->row_count];
     if (dn->row != NULL) {
-        put_row(&body, d->row_count++);
+        numbered_row_put(&body, d->row_count++);
     } else if (t != NULL) {
         table_control_put(&body, &(struct table_control){.database = bytes_str(t->database),
                                                          .table = bytes_str(t->name),
@@ -170,7 +146,7 @@ void disaster_check_node(struct disaster_node *dn)
     if (cluster == 0 && m->state == MEMBER_STANDALONE) {
         world_fail(d->world, "%s commits alone under the old cluster's id", n->name);
     }
-    if (cluster + 1 == d->cluster_count && member_is_mistaken_for_peer(m)) {
+    if (cluster + 1 == d->cluster_count && member_alone_is_disputed(m)) {
         world_fail(d->world, "another cluster blocks the writes of %s", n->name);
     }
     if (cluster == 0 && m->replica != NULL) {
@@ -183,37 +159,10 @@ void disaster_check_node(struct disaster_node *dn)
 
 /* --- at the end --- */
 
-static void mark_rows(const struct node *n, bool has[DISASTER_ROWS_MAX])
-{
-    struct tsdb_view *view = tsdb_view_pin(member_tsdb(n->member));
-    struct tsdb_scan *scan = NULL;
-    struct buf message = {0};
-    struct buf response = {0};
-    struct err e;
-    client_make_scan(&message, &(struct range){"d", 0, 0, DISASTER_ROWS_MAX});
-    enum err_code code = tsdb_scan_open(view, buf_bytes(&message), &scan, &e);
-    for (bool done = false; code == ERR_OK && !done;) {
-        buf_reset(&response);
-        code = tsdb_scan_next(scan, LIMIT_MIB, &response, &done, &e);
-        struct bytes values = client_column(buf_bytes(&response), "v");
-        for (size_t i = 0; i < values.size; i += 8) {
-            CHECK(bytes_get_u64(values.data + i) < DISASTER_ROWS_MAX);
-            has[bytes_get_u64(values.data + i)] = true;
-        }
-    }
-    if (code != ERR_OK) {
-        world_fail(n->world, "%s: %s", n->name, e.text);
-    }
-    tsdb_scan_close(scan);
-    tsdb_view_unpin(view);
-    buf_deinit(&message);
-    buf_deinit(&response);
-}
-
 static void check_survivor(const struct disaster *d, const struct node *n)
 {
     bool has[DISASTER_ROWS_MAX] = {0};
-    mark_rows(n, has);
+    numbered_rows_mark(n, has);
     for (size_t i = 0; i < d->row_count; i++) {
         const struct disaster_row *r = &d->rows[i];
         if (r->index == 0 || has[i]) {
@@ -241,7 +190,7 @@ void disaster_check_rows(struct disaster *d)
         if (d->nodes[i].is_survivor) {
             check_survivor(d, d->nodes[i].node);
         } else if (!d->nodes[i].is_stranger) {
-            mark_rows(d->nodes[i].node, has);
+            numbered_rows_mark(d->nodes[i].node, has);
             d->counts->fenced++;
         }
     }

@@ -6,8 +6,9 @@
 
 #include "proto/recovery_plan.h"
 #include "sim/disaster.h"
+#include "sim/numbered_rows.h"
 
-enum { DISASTER_CLUSTERS_MAX = 3, DISASTER_ROWS_MAX = 4096 };
+enum { DISASTER_CLUSTERS_MAX = 3, DISASTER_ROWS_MAX = NUMBERED_ROWS_MAX };
 
 struct disaster_row {
     size_t cluster; /* a position in disaster.clusters */

@@ -216,6 +216,15 @@ void links_serve(struct member_host *host)
 
 /* --- event loop steps --- */
 
+/* Of two nodes that list each other, the lower one dials. Only an operator gives lists in which one
+ * lacks the other. */
+static bool dials(const struct node *n, size_t peer)
+{
+    const struct world *w = n->world;
+    return n->dial[peer] &&
+           (peer > n->number || (w->is_operated && !w->nodes[peer].dial[n->number]));
+}
+
 bool links_run(struct node *n)
 {
     bool any = false;
@@ -231,7 +240,7 @@ bool links_run(struct node *n)
         } else if (l->up && !l->announced && l->retry_us <= w->now_us) {
             close_link(n, i); /* the handshake has timed out */
             any = true;
-        } else if (!l->up && n->dial[i] && i > n->number && l->retry_us <= w->now_us) {
+        } else if (!l->up && dials(n, i) && l->retry_us <= w->now_us) {
             l->retry_us = w->now_us + random_between(&w->random, 20, 500) * WORLD_MS;
             fake_net_connect(w->net, n->number, i, w->now_us);
             any = true;
@@ -250,8 +259,7 @@ uint64_t links_next_us(const struct node *n)
             fake_net_is_receiving(n->world->net, n->number, i, bytes_us)) {
             at = bytes_us;
         }
-        bool dials = !l->up && n->dial[i] && i > n->number;
-        if ((dials || (l->up && !l->announced)) && l->retry_us < at) {
+        if ((l->up ? !l->announced : dials(n, i)) && l->retry_us < at) {
             at = l->retry_us;
         }
     }

@@ -8,7 +8,8 @@
  * --rollups the materialized views of downsampler.c, and --tier the cold parts of tier/. --replicas
  * adds read replicas to at least three voters. --slow-links delays and limits all links.
  * --ended makes series retire at every chance. --sick plays the episodes of sickness.h, and in
- * every seventh seed adds its faults to the usual ones. --recovery plays disaster.h instead. */
+ * every seventh seed adds its faults to the usual ones. --recovery plays disaster.h instead, and
+ * --operator plays operator.h. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,6 +18,7 @@
 #include "base/mem.h"
 #include "node/member/member_weaken.h"
 #include "sim/disaster.h"
+#include "sim/operator.h"
 #include "sim/sickness.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
@@ -236,7 +238,9 @@ struct arguments {
     unsigned weaken_tier;
     unsigned weaken_health;
     unsigned weaken_succession;
+    unsigned weaken_alone;
     bool recovery;
+    bool is_operated;
     bool sick;
     bool tier;
     bool tables;
@@ -257,6 +261,8 @@ static bool weaken(struct arguments *a, const char *name)
     unsigned of_tier = tiering_weaken_named(name);
     unsigned of_health = sickness_weaken_named(name);
     unsigned of_succession = disaster_weaken_named(name);
+    unsigned of_alone = operator_weaken_named(name);
+    a->weaken_alone |= of_alone;
     a->weaken_succession |= of_succession;
     a->weaken_health |= of_health;
     a->weaken_tier |= of_tier;
@@ -264,7 +270,7 @@ static bool weaken(struct arguments *a, const char *name)
     a->weaken_state |= of_state;
     a->weaken_sql |= of_sql;
     return MEMBER_CAN_WEAKEN != 0 &&
-           (of_member | of_state | of_sql | of_tier | of_health | of_succession) != 0;
+           (of_member | of_state | of_sql | of_tier | of_health | of_succession | of_alone) != 0;
 }
 
 static bool set_flag(struct arguments *a, const char *name)
@@ -273,9 +279,11 @@ static bool set_flag(struct arguments *a, const char *name)
         const char *name;
         bool *value;
     } flags[] = {
-        {"--verbose", &a->verbose}, {"--tables", &a->tables}, {"--rollups", &a->rollups},
-        {"--tier", &a->tier},       {"--clocks", &a->clocks}, {"--slow-links", &a->slow_links},
-        {"--ended", &a->ended},     {"--sick", &a->sick},     {"--recovery", &a->recovery},
+        {"--verbose", &a->verbose},   {"--tables", &a->tables},
+        {"--rollups", &a->rollups},   {"--tier", &a->tier},
+        {"--clocks", &a->clocks},     {"--slow-links", &a->slow_links},
+        {"--ended", &a->ended},       {"--sick", &a->sick},
+        {"--recovery", &a->recovery}, {"--operator", &a->is_operated},
     };
     for (size_t i = 0; i < sizeof flags / sizeof flags[0]; i++) {
         if (strcmp(name, flags[i].name) == 0) {
@@ -408,6 +416,21 @@ static int play_disasters(const struct arguments *a)
     return run > 0 ? 0 : 1;
 }
 
+static int play_operators(const struct arguments *a)
+{
+    struct operator_counts counts = {0};
+    uint64_t run = 0;
+    for (uint64_t seed = a->first + a->share; seed < a->first + a->seeds; seed += a->shares) {
+        struct world_options options = options_of(a, seed);
+        options.weaken_alone = a->weaken_alone;
+        operator_play(&options, &counts);
+        run++;
+    }
+    operator_print(&counts);
+    (void)printf("%" PRIu64 " passed, 0 failed\n", run);
+    return run > 0 ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
     struct arguments a;
@@ -417,12 +440,15 @@ int main(int argc, char **argv)
             stderr,
             "usage: simulator [--first N] [--seeds N] [--share I/N] [--nodes N] [--replicas N] "
             "[--weaken RULE (debug builds)] [--tables | --rollups | --tier | --clocks | "
-            "--recovery] "
+            "--recovery | --operator] "
             "[--slow-links] [--ended] [--sick] [--verbose]\n");
         return 2;
     }
     if (a.recovery) {
         return play_disasters(&a);
+    }
+    if (a.is_operated) {
+        return play_operators(&a);
     }
     struct world_counts total = {0};
     struct shop_counts shop_total = {0};

@@ -9,9 +9,7 @@
 #include "base/mem.h"
 #include "io/io_twin.h"
 #include "node/disk/storage_state.h"
-#include "node/member/member_health.h"
-#include "node/member/member_jobs.h"
-#include "node/member/member_weaken.h"
+#include "node/member/member_internal.h"
 #include "proto/cluster_version.h"
 #include "sim/tier/tiering.h"
 #include "sim/world.h"
@@ -112,10 +110,23 @@ static uint64_t recovery_grace_ms(const struct node *n)
     return n->damaged && !n->world->calm ? UINT64_MAX : n->world->grace_ms;
 }
 
-static void open_member(struct node *n)
+static size_t list_given_peers(const struct node *n, const char *peers[WORLD_NODES_MAX])
 {
-    struct world *w = n->world;
-    const char *peers[WORLD_NODES_MAX];
+    size_t count = 0;
+    for (size_t i = 0; i < n->world->node_count; i++) {
+        if ((n->peer_set & 1U << i) != 0) {
+            peers[count++] = n->world->nodes[i].address;
+        }
+    }
+    return count;
+}
+
+static size_t list_peers(const struct node *n, const char *peers[WORLD_NODES_MAX])
+{
+    const struct world *w = n->world;
+    if (w->is_operated) {
+        return list_given_peers(n, peers);
+    }
     size_t late = w->node_count > LIMIT_VOTERS_MAX ? w->node_count - LIMIT_VOTERS_MAX : 0;
     late = w->replica_count > 0 ? w->replica_count : late;
     size_t peer_count = w->node_count - late;
@@ -127,6 +138,14 @@ static void open_member(struct node *n)
     } else if (n->number < late) {
         peers[peer_count - 1] = n->address;
     }
+    return peer_count;
+}
+
+static void open_member(struct node *n)
+{
+    struct world *w = n->world;
+    const char *peers[WORLD_NODES_MAX];
+    size_t peer_count = list_peers(n, peers);
     struct member_host host = host_ops;
     host.context = n;
     links_serve(&host);
@@ -138,8 +157,8 @@ static void open_member(struct node *n)
         .client_address = n->address,
         .peers = peers,
         .peer_count = peer_count,
-        .listens_first = w->disaster != NULL,
-        .wal_level = w->node_count == 1 && w->seed % 4 < 2 ? WAL_LEVEL_SYNC : WAL_LEVEL_BYRL,
+        .listens_first = world_is_scripted(w),
+        .wal_level = peer_count <= 1 && w->seed % 4 < 2 ? WAL_LEVEL_SYNC : WAL_LEVEL_BYRL,
         .log_keep = w->log_keep,
         .part_size = w->part_size,
         .scrub_pause_ms = 1000,
@@ -159,6 +178,7 @@ static void open_member(struct node *n)
     };
     tiering_node_starting(n, &options);
     n->member = member_open(&options, now_ms(n));
+    n->member->alone.weaken = w->weaken_alone;
 }
 
 /* Truncates the log at its first hole instead of repairing it, which deliberately breaks

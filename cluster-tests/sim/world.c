@@ -64,6 +64,8 @@ void world_fail(struct world *w, const char *format, ...)
     }
     if (w->disaster != NULL) {
         (void)fputs(" --recovery", stderr);
+    } else if (w->is_operated) {
+        (void)fputs(" --operator", stderr);
     } else if (w->replica_count > 0) {
         (void)fprintf(stderr, " --replicas %zu", w->replica_count);
     }
@@ -87,6 +89,11 @@ void world_say(struct world *w, const char *format, ...)
 bool world_is_healing(const struct world *w)
 {
     return w->now_us >= w->fault_end_us;
+}
+
+bool world_is_scripted(const struct world *w)
+{
+    return w->disaster != NULL || w->is_operated;
 }
 
 int64_t world_wall_us(const struct world *w)
@@ -261,7 +268,7 @@ static void open_nodes(struct world *w, const struct world_options *options)
             w->nodes[i].snapshot_index = options->parent->nodes[i].snapshot_index;
         }
     }
-    for (size_t i = 0; i < w->node_count; i++) {
+    for (size_t i = 0; i < w->node_count && !w->is_operated; i++) {
         node_start(&w->nodes[i]);
     }
 }
@@ -278,6 +285,8 @@ struct world *world_create(const struct world_options *options)
     w->sick = options->sick;
     w->weaken_health = options->weaken_health;
     w->weaken_succession = options->weaken_succession;
+    w->weaken_alone = options->weaken_alone;
+    w->is_operated = options->is_operated;
     w->versions = options->versions;
     w->discards = !w->calm && !options->tier && w->seed % 8 == 2;
     w->cache_size = options->cache_size;
@@ -372,11 +381,11 @@ static void run_due(struct world *w)
         for (size_t i = 0; i < w->node_count; i++) {
             more |= node_run(&w->nodes[i]);
         }
-        more |= w->disaster == NULL && clients_run(w);
+        more |= !world_is_scripted(w) && clients_run(w);
         more |= connections_run(w);
         more |= shop_run(w);
         more |= tiering_run(w);
-        more |= w->disaster == NULL && read_replicas_run(w);
+        more |= !world_is_scripted(w) && read_replicas_run(w);
     }
 }
 
@@ -392,7 +401,7 @@ static uint64_t next_us(struct world *w)
         at = earliest(at, node_next_us(&w->nodes[i]));
     }
     at = earliest(at, connections_next_us(w));
-    if (w->disaster != NULL) {
+    if (world_is_scripted(w)) {
         return at <= w->now_us ? w->now_us + 1 : at;
     }
     at = earliest(at, clients_next_us(w));

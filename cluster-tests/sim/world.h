@@ -11,6 +11,7 @@
  *   chaos.c   random faults, within what the cluster must survive
  *   sickness.c slow nodes and links, and the checks of progress meanwhile
  *   disaster.c the loss of a majority, and the recovery from it
+ *   operator.c an operator's mistakes with directories and --peers
  *   client.c  writers, deleters and readers, and the history of what they were told
  *   leveler.c changes of ts.wal.wal_level
  *   upgrader.c old and new programs, and the finalization of an upgrade
@@ -85,6 +86,7 @@ struct node {
     struct log log;
     bool is_read_replica;    /* meant to be a read replica, even while still a spare */
     bool is_away;            /* a read replica that is kept down while the others converge */
+    unsigned peer_set;       /* in an operated world, a bit for each node in its --peers */
     uint64_t snapshot_index; /* the newest snapshot that this read replica has installed */
 
     /* The state of the node's process. */
@@ -154,7 +156,9 @@ struct world_options {
     unsigned weaken_tier;       /* rules to disable in tiering: enum tier_weaken */
     unsigned weaken_health;     /* rules to disable for sick nodes: enum health_weaken */
     unsigned weaken_succession; /* enum succession_weaken */
+    unsigned weaken_alone;      /* enum alone_weaken */
     bool verbose;
+    bool is_operated;  /* operator.h starts the nodes, writes and checks; needs 'calm' */
     bool sick;         /* the random faults include those of sickness.h */
     bool calm;         /* no random faults and a reliable network; the test injects its own */
     bool slow_links;   /* links have a long round trip and little bandwidth */
@@ -186,11 +190,13 @@ struct world {
     unsigned weaken_state;
     unsigned weaken_health;
     unsigned weaken_succession;
+    unsigned weaken_alone;
     struct random random;
     uint64_t now_us;
     uint64_t fault_end_us, end_us;
     bool verbose;
     bool calm;
+    bool is_operated;
     bool sick;
     bool slow_links;
     bool discards;    /* ts.dedup.rule is discard, from before the first write on */
@@ -267,6 +273,8 @@ __attribute__((noreturn)) void world_fail(struct world *w, const char *format, .
     ERR_FORMAT(2, 3);
 void world_say(struct world *w, const char *format, ...) ERR_FORMAT(2, 3);
 bool world_is_healing(const struct world *w);
+/* Whether a script replaces the usual clients and checks, because there may be several clusters. */
+bool world_is_scripted(const struct world *w);
 /* Returns the true wall time, without any node's clock error. */
 int64_t world_wall_us(const struct world *w);
 /* The caller owns the copy. */

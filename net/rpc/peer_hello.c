@@ -24,6 +24,7 @@ void peer_hello_encode(const struct peer_hello *h, struct buf *out)
     wire_put_uint(out, 12, h->cluster_version_min);
     wire_put_uint(out, 13, h->cluster_version_max);
     succession_notice_put(out, 14, &h->notice);
+    wire_put_uint(out, 20, h->is_asking ? 1 : 0);
 }
 
 enum err_code peer_hello_decode(struct bytes b, struct peer_hello *out, struct err *e)
@@ -45,6 +46,7 @@ enum err_code peer_hello_decode(struct bytes b, struct peer_hello *out, struct e
         wire_to_uint32(12, &out->cluster_version_min),
         wire_to_uint32(13, &out->cluster_version_max),
         wire_to_bytes(14, &notice),
+        wire_to_bool(20, &out->is_asking),
     };
     /* Unknown fields, which later versions may add, are ignored. */
     if (!WIRE_READ(b, fields) || !succession_notice_read(notice, &out->notice)) {
@@ -76,6 +78,7 @@ void peer_welcome_encode(const struct peer_welcome *w, struct buf *out)
     wire_put_uint(out, 12, w->duplicate ? 1 : 0);
     wire_put_uint(out, 13, w->refusal.unproven ? 1 : 0);
     succession_notice_put(out, 14, &w->refusal.notice);
+    wire_put_uint(out, 20, w->refusal.foreign ? 1 : 0);
 }
 
 /* Copies the reason text. A long text is truncated, and never makes the message invalid. */
@@ -135,6 +138,9 @@ static enum err_code read_welcome_field(struct cursor *c, const struct wire_fiel
         if (!succession_notice_read(wire_bytes(c, f), &w->refusal.notice)) {
             c->bad = true;
         }
+        break;
+    case 20:
+        w->refusal.foreign = wire_bool(c, f);
         break;
     default:
         break; /* ignore fields of later versions */

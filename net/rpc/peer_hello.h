@@ -32,6 +32,8 @@ struct peer_hello {
     uint32_t cluster_version_min;
     uint32_t cluster_version_max;
     struct succession_notice notice; /* of the newest recovery that the node knows */
+    /* The node would commit alone, and serves nobody until its peers have confirmed it. */
+    bool is_asking;
 };
 
 /* Why a hello was not accepted. */
@@ -39,6 +41,7 @@ struct peer_refusal {
     char reason[256];      /* human-readable text */
     bool removed;          /* the rejected node was removed from the cluster */
     bool unproven;         /* the rejected node no longer has the nonce that was requested */
+    bool foreign;          /* the rejected node belongs to another cluster */
     bool rolled_back;      /* a voter has seen a later start of the rejected node */
     uint64_t seen_counter; /* with rolled_back: the counter of that later start */
     uint64_t seen_nonce;

@@ -267,6 +267,7 @@ void identity_refusal_make(const struct peer_hello *heard,
     copy_text(out->reason, sizeof out->reason, judgement->text);
     out->removed = judgement->verdict == IDENTITY_REMOVED;
     out->unproven = judgement->verdict == IDENTITY_UNPROVEN;
+    out->foreign = judgement->verdict == IDENTITY_FOREIGN;
     out->rolled_back = judgement->verdict == IDENTITY_ROLLED_BACK;
     if (out->rolled_back) {
         out->seen_counter = judgement->seen.counter;

@@ -220,13 +220,11 @@ void member_begin(struct member *m)
         bootstrap_or_resume(m);
         return;
     }
-    if (member_control(m)->eras[member_control(m)->era_count - 1].log == CONTROL_LOG_LOCAL) {
-        if (member_succession_dial_count(m) > 0) {
-            member_dial(m);
-        }
+    if (control_log(member_control(m)) == CONTROL_LOG_LOCAL) {
         member_enter_standalone(m);
         return;
     }
+    member_alone_begin(m);
     member_dial(m);
     member_raft_load(m);
 }
@@ -235,6 +233,8 @@ void member_enter_standalone(struct member *m)
 {
     m->formed = true;
     member_set_state(m, MEMBER_STANDALONE);
+    member_alone_begin(m);
+    member_dial(m);
     member_standalone_start(m);
 }
 
@@ -327,6 +327,7 @@ void member_tick(struct member *m, uint64_t now_ms)
     if (!member_is_ending(m)) {
         member_disk_space_tick(m);
         member_bootstrap_tick(m);
+        member_alone_tick(m);
         member_repair_tick(m);
         member_raft_tick(m);
         member_doubt_tick(m);
@@ -410,6 +411,7 @@ uint64_t member_deadline_ms(const struct member *m)
     }
     at = earliest(at, member_health_deadline_ms(m));
     at = earliest(at, member_bootstrap_deadline_ms(m));
+    at = earliest(at, member_alone_deadline_ms(m));
     at = earliest(at, member_repair_deadline_ms(m));
     at = earliest(at, member_doubt_deadline_ms(m));
     at = earliest(at, member_scrub_deadline_ms(m));

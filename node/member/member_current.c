@@ -42,7 +42,7 @@ bool member_has_lost_leader(const struct member *m)
 
 bool member_is_cut_off(const struct member *m)
 {
-    if (member_is_fenced(m)) {
+    if (member_is_fenced(m) || member_alone_refuses(m)) {
         return true;
     }
     if (m->state == MEMBER_STANDALONE) {

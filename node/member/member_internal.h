@@ -55,6 +55,7 @@
 #include "node/member/member_settings.h"
 #include "node/member/member_stop.h"
 #include "node/member/member_weaken.h"
+#include "node/member/membership/member_alone.h"
 #include "node/member/membership/member_bootstrap.h"
 #include "node/member/membership/member_fence.h"
 #include "node/member/membership/member_leadership.h"
@@ -152,6 +153,7 @@ struct member {
     struct member_locks locks;
 
     /* membership/ */
+    struct member_alone alone;
     struct member_bootstrap bootstrap;
     struct member_membership membership;
     struct member_leadership leadership;
@@ -209,9 +211,6 @@ void member_enter_standalone(struct member *m);
 
 /* Peers refuse this node and it has no leader; m->peers.refused has the reason. */
 bool member_is_refused(const struct member *m);
-/* Whether this node is standalone while another cluster takes it for a member that lost its data.
- * That cluster would never see what is written here. */
-bool member_is_mistaken_for_peer(const struct member *m);
 /* The node runs Raft, or is standalone and has replayed its WAL. */
 bool member_is_active(const struct member *m);
 

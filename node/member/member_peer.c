@@ -114,7 +114,9 @@ static void add_address(const struct member *m, struct addresses *a, const char 
 void member_dial(struct member *m)
 {
     struct addresses a = {.count = 0};
-    for (size_t i = 0; i < m->configuration.count; i++) {
+    /* A restored node still has the configuration of the old cluster. */
+    size_t member_count = m->state == MEMBER_STANDALONE ? 0 : m->configuration.count;
+    for (size_t i = 0; i < member_count; i++) {
         uint64_t id = m->configuration.servers[i].id;
         add_address(m, &a,
                     id == member_hard(m)->directory_id ? "" : member_addresses_of(m, id).peer);

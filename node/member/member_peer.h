@@ -104,7 +104,6 @@ struct member_peers {
 
     char refused[IDENTITY_TEXT_SIZE + 240]; /* reason of the last refusal, by either side */
     uint64_t refused_ms;                    /* when the last refusal happened */
-    uint64_t mistaken_ms; /* when another cluster last took us for its member; 0: never */
     uint64_t followed_id; /* the last leader that this process has followed; 0: none */
     uint64_t unproven_ms; /* before this time, a refusal triggers no further leadership transfer */
 

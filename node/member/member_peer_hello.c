@@ -28,6 +28,7 @@ void member_make_hello(const struct member *m, uint64_t ask_nonce_of, struct pee
     identity_hello_make(&self, ask_nonce_of, out);
     out->cluster_version_max = m->options.cluster_version_max;
     out->notice = m->succession.file.notice;
+    out->is_asking = m->alone.is_asking;
 }
 
 void member_hello_note(struct peer *p, const struct peer_hello *hello)
@@ -180,13 +181,9 @@ static void refuse_hello(struct member *m, uint64_t offer, const struct peer_hel
                  hello->directory_id, hello->name, judgement->text);
     }
     if (judgement->verdict == IDENTITY_FOREIGN) {
-        (void)snprintf(m->peers.refused, sizeof m->peers.refused,
-                       "%s; if this node lost its disk, start it with --peers and an empty "
-                       "directory, else remove it from the other cluster ('tidemark node remove') "
-                       "and its address from the --peers of that cluster's nodes",
-                       judgement->text);
-        m->peers.mistaken_ms = m->now_ms;
+        (void)snprintf(m->peers.refused, sizeof m->peers.refused, "%s", judgement->text);
         m->peers.refused_ms = m->now_ms;
+        member_alone_hear_foreign(m, hello, judgement->text);
     }
     if (judgement->verdict == IDENTITY_ROLLED_BACK) {
         /* A rolled-back peer cannot vouch for our start, so stop waiting for it. */
@@ -294,7 +291,8 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
         .voter_count = count,
     };
     char text[IDENTITY_TEXT_SIZE];
-    if (identity_judge_refusal(&standing, peer_id, refusal, text) == IDENTITY_GO_ON) {
+    if (member_alone_hear_refusal(m, peer_id, refusal) ||
+        identity_judge_refusal(&standing, peer_id, refusal, text) == IDENTITY_GO_ON) {
         if (log_news_take(&m->news, m->now_ms, peer_id, refusal->reason)) {
             log_warn(m->log, "node", "refused", "peer=%016" PRIx64 " reason=\"%s\" name=%s",
                      peer_id, refusal->reason, member_name_of(m, peer_id).text);

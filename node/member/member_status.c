@@ -71,16 +71,9 @@ const struct member_host *member_host(const struct member *m)
     return &m->host;
 }
 
-bool member_is_mistaken_for_peer(const struct member *m)
-{
-    bool alone = m->state == MEMBER_STANDALONE || configuration_voters(&m->configuration) == 1;
-    return alone && m->peers.mistaken_ms != 0 &&
-           m->now_ms < m->peers.mistaken_ms + MEMBER_REFUSED_MS;
-}
-
 static bool is_healthy(const struct member *m)
 {
-    if (member_is_mistaken_for_peer(m)) {
+    if (member_alone_refuses(m)) {
         return false;
     }
     if (m->state == MEMBER_STANDALONE) {
@@ -159,6 +152,10 @@ static void put_message(const struct member *m, char *dst, size_t size)
         return;
     }
     if (member_succession_message(m, dst, size) || member_reach_message(m, dst, size)) {
+        return;
+    }
+    if (member_alone_refuses(m) && member_is_active(m)) {
+        (void)snprintf(dst, size, "%s", m->alone.text);
         return;
     }
     bool refused = member_is_refused(m);

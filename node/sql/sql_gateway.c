@@ -11,6 +11,7 @@
 #include "node/member/checkpoint/member_checkpoint.h"
 #include "node/member/locks/member_locks.h"
 #include "node/member/member_current.h"
+#include "node/member/membership/member_alone.h"
 #include "node/member/membership/member_fence.h"
 #include "node/member/tier/member_tier.h"
 #include "node/sql/sql_node_figures.h"
@@ -206,6 +207,9 @@ static void done_member(struct member_request *member_request, const struct memb
     r->index = reply->index;
     r->result = reply->result;
     r->lags = reply->lags;
+    if (reply->code == ERR_UNAVAILABLE && member_alone_needs_operator(c->gateway->member)) {
+        r->gate_closed = true;
+    }
     bool is_read = r->kind == SQL_REQUEST_PIN || r->kind == SQL_REQUEST_CATCH_UP;
     if (is_read && reply->code == ERR_UNAVAILABLE && member_waits_for_store(c->gateway->member)) {
         /* A failover would not help, so mark the read as not to be retried. */

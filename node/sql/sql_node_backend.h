@@ -87,7 +87,7 @@ struct sql_request {
     struct err reply;
     uint64_t index;   /* 0: the command was not applied */
     bool lags;        /* as in struct member_reply */
-    bool gate_closed; /* the access gate or the fence has refused the request */
+    bool gate_closed; /* the node refuses such requests until an operator acts */
     struct tsdb_result result;
     struct tsdb_view *view;
 };

@@ -141,8 +141,8 @@ TEST(member_bootstrap, a_node_that_was_cut_short_while_it_joined_founds_no_clust
     expect_goes_on(CLUSTER, 0);
 }
 
-/* Nobody else was ever asked: others can join it, once it is whole. */
-TEST(member_bootstrap, a_node_that_was_cut_short_alone_serves_whatever_peers_it_is_given)
+/* Nobody else was ever asked: others can join it, once it is whole. It waits for them (rule B7). */
+TEST(member_bootstrap, a_node_that_was_cut_short_alone_stays_alone_whatever_peers_it_is_given)
 {
     bool over = false;
     unsigned went_on = 0;
@@ -165,6 +165,10 @@ TEST(member_bootstrap, a_node_that_was_cut_short_alone_serves_whatever_peers_it_
         solo_run(&s, MEMBER_GATE_MS);
         if (id != 0 && member_status(s.member).cluster_id == id) {
             went_on++;
+            EXPECT_CONTAINS(member_status(s.member).message, "have joined it, and b:1 has not");
+            solo_crash(&s, false);
+            s.options.peer_count = 0;
+            solo_start(&s);
             EXPECT(member_status(s.member).healthy);
         }
         solo_close(&s);

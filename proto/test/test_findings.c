@@ -241,3 +241,36 @@ TEST(findings, the_old_id_of_a_survivor_is_not_down)
     EXPECT(trio_merge(&t, 0) == 0);
     trio_deinit(&t);
 }
+
+TEST(findings, two_clusters_are_other_ids_or_copies_of_one_directory)
+{
+    static const struct {
+        uint64_t cluster_id, id;
+        const char *address;
+        Tidemark__V1__Role role;
+        bool are_two;
+    } cases[] = {
+        {7, 1, "a:1", TIDEMARK__V1__ROLE__ROLE_STANDALONE, false}, /* the same node */
+        {7, 2, "b:1", TIDEMARK__V1__ROLE__ROLE_FOLLOWER, false},
+        {0, 2, "b:1", TIDEMARK__V1__ROLE__ROLE_FORMING, false},
+        {8, 2, "b:1", TIDEMARK__V1__ROLE__ROLE_FENCED, false},
+        {7, 1, "", TIDEMARK__V1__ROLE__ROLE_UNREACHABLE, false},
+        {8, 2, "b:1", TIDEMARK__V1__ROLE__ROLE_FOLLOWER, true},
+        {7, 1, "b:1", TIDEMARK__V1__ROLE__ROLE_STANDALONE, true},
+    };
+    Tidemark__V1__Member selves[2] = {TIDEMARK__V1__MEMBER__INIT, TIDEMARK__V1__MEMBER__INIT};
+    Tidemark__V1__NodeStatusResponse nodes[2] = {TIDEMARK__V1__NODE_STATUS_RESPONSE__INIT,
+                                                 TIDEMARK__V1__NODE_STATUS_RESPONSE__INIT};
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        test_context("case %zu", i);
+        for (size_t k = 0; k < 2; k++) {
+            selves[k].id = cases[k * i].id;
+            selves[k].client_address = (char *)(uintptr_t)cases[k * i].address;
+            nodes[k].self = &selves[k];
+            nodes[k].cluster_id = cases[k * i].cluster_id;
+            nodes[k].role = cases[k * i].role;
+        }
+        EXPECT(findings_are_two_clusters(&nodes[0], &nodes[1]) == cases[i].are_two);
+        EXPECT(findings_are_two_clusters(&nodes[1], &nodes[0]) == cases[i].are_two);
+    }
+}

@@ -139,8 +139,9 @@ PARTS = [
         simulate(2, 200, {"--rollups": 3000, "--clocks": 2000, "--clocks --nodes 1": 500})]),
     Part("tier", "simulated clusters whose old parts move to an object store", SIMULATOR_BUILD, [
         simulate(2, 160, {"--tier": 5000})]),
-    Part("replicas", "simulated read replicas, also with cold parts; recoveries", SIMULATOR_BUILD, [
-        simulate(2, 160, {"--replicas 2": 2000, "--replicas 1 --tier": 1000, "--recovery": 2000})]),
+    Part("replicas", "simulated read replicas, recoveries and operators", SIMULATOR_BUILD, [
+        simulate(2, 160, {"--replicas 2": 2000, "--replicas 1 --tier": 1000, "--recovery": 2000,
+                          "--operator": 2000})]),
     Part("sick", "simulated nodes and links that are slow rather than dead", SIMULATOR_BUILD, [
         simulate(2, 160, {"--sick": 5000, "--sick --nodes 5": 500, "--sick --nodes 1": 500})]),
     Part("modes", "SQL that spills, uses no vector instructions, or always uses threads",

@@ -483,8 +483,8 @@ void member_propose_checked(struct member *m, const struct command *command,
         member_reply_error(r, ERR_STATE, "a fenced node records no backups");
     } else if (member_is_fenced(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", m->fence.text);
-    } else if (member_is_mistaken_for_peer(m)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", m->peers.refused);
+    } else if (member_alone_refuses(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", m->alone.text);
     } else if (member_level_holds(m)) {
         member_level_hold(m, command, r);
     } else if (!member_serves_clients(m) || (m->state != MEMBER_STANDALONE && m->replica == NULL) ||

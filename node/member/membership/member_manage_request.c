@@ -315,6 +315,9 @@ static void reply_to_member(struct member *m, const struct server *s, const char
 void member_join_request(struct member *m, uint64_t peer_id, const char *name,
                          const char *peer_address)
 {
+    if (member_alone_refuses(m)) {
+        return; /* a member would end the wait for the other peers (rule B7) */
+    }
     if (m->state == MEMBER_STANDALONE) {
         refuse_join(m, peer_id, name, "it is standalone; set ts.wal.wal_level to 3 on it");
         return;
