@@ -327,12 +327,6 @@ class TwoPaths(Case):
         self.assertEqual(fast, by_sql)
         self.assertEqual(fast[2], {"tag_outside_key": 1, "tag_value_dropped": 2})
 
-    def test_metrics_can_hide_the_tables(self):
-        self.post("/write?db=defaultdb", "unnamed v=1 1")
-        metrics = http_ask(self.nodes, self.node, "GET /metrics")[1]
-        self.assertRegex(metrics, 'reason="time_in_1970"} [1-9]')
-        self.assertNotIn("unnamed", metrics)
-
     def test_seconds_without_a_precision_are_reported(self):
         self.sql.execute("CREATE TABLE events (id serial PRIMARY KEY, time timestamptz, v float8)")
         response = self.post("/write?db=defaultdb", f"air v=1 {NOW}\nair v=2 {NOW}\n"

@@ -28,6 +28,8 @@ DIFFERENCES_OF_BOTH = [
     # A node that restarts without a majority may know its users, and then asks for a login.
     ("test_login.py", r'(?<="GET /metrics"\):\n)( +self.assert)Equal(.*), 503\)',
      r'\1In\2, (401, 503) if "metrics" in what else (503,))'),
+    # Only the status warns of what --insecure leaves open.
+    ("test_login.py", r'.*"peer-port-open"\)\n', ""),
     # Long text is compressed, so hexadecimal digits take half the space.
     ("backup.py", r"noise.randbytes\(500\)", "noise.randbytes(1000)"),
     # A hint has other words.
@@ -65,6 +67,9 @@ DIFFERENCES_0_5 = [
      'if "may be inexact" not in notice.message_primary: '),
     # An import leaves a node that hangs before the first write.
     ("hung_nodes.py", r"in \(statement, write\):", "in (statement,):"),
+    # Privileges decide which names the metrics have, and no option does.
+    ("write_account.py", '"--metrics-names=off"', ""),
+    ("write_account.py", "def test_(?=the_metrics_name_no|metrics_can_hide)", "def omitted_"),
     # The help fits one screen.
     ("first_start.py", '"tidemark help"', '"tidemark help --all"'),
 ]
@@ -90,6 +95,7 @@ def main():
     if len(sys.argv) < 2 or (release := sys.argv.pop(1)) not in DIFFERENCES:
         sys.exit(f"The second argument must be a release: {' or '.join(DIFFERENCES)}.")
     del os.environ["PYTHONPATH"]  # the release has its own harness
+    os.environ["TIDEMARK_INSECURE"] = "true"  # the upgrade step for users without TLS
     with tempfile.TemporaryDirectory(prefix="tidemark-release-") as folder:
         prepare(pathlib.Path(folder), programs, release)
         return subprocess.call(
