@@ -206,14 +206,12 @@ static void start_over(struct repair *r, uint64_t now_ms, struct repair_actions 
 
 /* ---- events ---- */
 
-static void on_fetched(struct repair *r, struct peer *p, struct repair_said *said, uint64_t now_ms,
-                       struct repair_actions *actions)
+static void on_fetched(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
-    CHECK(r->state == FETCHING);
-    CHECK(r->fetch_id == p->id);
+    CHECK(r->change == CHANGE_NONE);
+    CHECK(r->verdict.kind == VERDICT_FILL || r->verdict.kind == VERDICT_REPLACE);
     uint64_t index;
     uint64_t term;
-    p->fruitless = repair_take_entries(r, said) == 0;
     if (r->verdict.kind == VERDICT_FILL) {
         if (r->entry_count > 0) {
             persist_first(r, actions);
@@ -248,7 +246,8 @@ static enum err_code on_message(struct repair *r, const struct repair_event *eve
         return ERR_OK;
     }
     if (r->state == FETCHING && said.question == r->fetch_question && p->id == r->fetch_id) {
-        on_fetched(r, p, &said, event->now_ms, actions);
+        p->fruitless = repair_take_entries(r, said.entries, said.entry_count) == 0;
+        on_fetched(r, event->now_ms, actions);
         repair_said_deinit(&said);
         return ERR_OK;
     }
@@ -266,6 +265,18 @@ static enum err_code on_message(struct repair *r, const struct repair_event *eve
     return ERR_OK;
 }
 
+static void on_copied(struct repair *r, const struct repair_event *event,
+                      struct repair_actions *actions)
+{
+    CHECK(event->type == REPAIR_COPIED);
+    CHECK(r->change == CHANGE_READ);
+    if (event->entry != NULL && repair_take_entries(r, &event->entry, 1) == 0) {
+        r->log.has_copy = NULL; /* it cannot be decoded, and would be read for ever */
+    }
+    r->change = CHANGE_NONE;
+    on_fetched(r, event->now_ms, actions);
+}
+
 static void on_filled(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     enum change was = r->change;
@@ -275,6 +286,9 @@ static void on_filled(struct repair *r, uint64_t now_ms, struct repair_actions *
     if (was == CHANGE_FILL) {
         uint64_t first = r->entries[0]->index;
         uint64_t last = r->entries[r->entry_count - 1]->index;
+        /* The entry may have identified the unknown slots before it (C8). */
+        const struct slot_run *below = slot_runs_find(&r->own, first - 1);
+        first = below != NULL && below->slot.kind == SLOT_UNKNOWN ? below->first : first;
         slot_runs_rescan(&r->own, &r->log, first, last);
         repair_learn_configurations(r);
         r->status.filled += r->entry_count;
@@ -493,6 +507,9 @@ enum err_code repair_step(struct repair *r, const struct repair_event *event,
         break;
     case REPAIR_PEERS:
         on_peers(r, event, actions);
+        break;
+    case REPAIR_COPIED:
+        on_copied(r, event, actions);
         break;
     }
     repair_check(r);

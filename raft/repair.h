@@ -14,7 +14,8 @@
  *             it is asked to store a term above ours and to describe its whole log.
  *   FETCHING  The responses determine which entries belong in our log. They are fetched by index
  *             and term from any peer, so an outdated response cannot bring in a wrong entry.
- *   CHANGING  The caller runs one action that changes the disk, and reports its completion.
+ *   CHANGING  The caller runs one action on the disk, and reports its completion. That is a
+ *             change, or the read of an entry that no peer has (C8).
  *
  * The only durable state is the log, the stored term and 'term_began'. After a crash at any
  * point, the repair restarts from these.
@@ -65,6 +66,9 @@ struct log_view {
     uint64_t (*last)(void *context);                  /* first - 1 if the log is empty */
     bool (*end_unknown)(void *context);               /* entries after 'last' may have been lost */
     struct slot (*at)(void *context, uint64_t index); /* first - 1 .. last */
+    /* Whether the disk has an intact record of this entry that the log does not count, because a
+     * lost record may have superseded it (C8). May be NULL. */
+    bool (*has_copy)(void *context, uint64_t index, uint64_t term);
 };
 
 struct repair_options {
@@ -92,7 +96,8 @@ enum repair_event_type {
     /* REPAIR_SNAPSHOT has installed the snapshot with 'index', 'term' and 'configuration'. Index
      * 0 means that the fetch failed. */
     REPAIR_INSTALLED,
-    REPAIR_PEERS, /* the set of connected peers has changed */
+    REPAIR_PEERS,  /* the set of connected peers has changed */
+    REPAIR_COPIED, /* REPAIR_READ has ended, with 'entry' */
 };
 
 struct repair_event {
@@ -105,6 +110,7 @@ struct repair_event {
     const uint64_t *peers; /* PEERS: ids that are connected; borrowed */
     size_t peer_count;
     const struct configuration *configuration; /* INSTALLED; borrowed */
+    struct entry *entry; /* COPIED; borrowed. If NULL, has_copy() must be false from now on */
 };
 
 enum repair_action_type {
@@ -121,6 +127,7 @@ enum repair_action_type {
      * as high as the snapshot's, install it as repair_keeps_later() decides, then report
      * INSTALLED. If our own checkpoint has that index, only truncate the log below it. */
     REPAIR_SNAPSHOT,
+    REPAIR_READ, /* read our own copy of the entry ('index', 'term'), then COPIED */
     /* The repair is blocked, and 'text' names the entries and nodes that it needs (C4). Repeated
      * only when the text changes. */
     REPAIR_WAITS,

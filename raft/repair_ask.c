@@ -135,6 +135,18 @@ static void compose_wants(const struct repair *r, const struct judge_peer *p, ui
     }
 }
 
+static void read_copy(struct repair *r, uint64_t index, uint64_t term,
+                      struct repair_actions *actions)
+{
+    CHECK(r->change == CHANGE_NONE);
+    CHECK(term > 0);
+    struct repair_action *a = repair_add_action(actions, REPAIR_READ);
+    a->index = index;
+    a->term = term;
+    r->change = CHANGE_READ;
+    repair_set_state(r, CHANGING);
+}
+
 bool repair_fetch(struct repair *r, uint64_t now_ms, struct repair_actions *actions)
 {
     CHECK(r->change == CHANGE_NONE);
@@ -146,6 +158,10 @@ bool repair_fetch(struct repair *r, uint64_t now_ms, struct repair_actions *acti
     bool more = repair_next_target(r, &index, &term);
     CHECK(more);
     const struct judge_peer *p = judge_holder(&j, index, term);
+    if (p == NULL && judge_has_copy(&j, index, term)) {
+        read_copy(r, index, term, actions);
+        return true;
+    }
     if (p == NULL) {
         return false;
     }
@@ -185,12 +201,12 @@ static bool is_good(const struct repair *r, const struct entry *entry)
            configuration_decode(entry_payload(entry), entry->index, &c, NULL) == ERR_OK;
 }
 
-size_t repair_take_entries(struct repair *r, struct repair_said *said)
+size_t repair_take_entries(struct repair *r, struct entry *const *entries, size_t count)
 {
-    CHECK(r->state == FETCHING);
+    CHECK(r->state == FETCHING || r->change == CHANGE_READ);
     size_t before = r->entry_count;
-    for (size_t i = 0; i < said->entry_count; i++) {
-        struct entry *entry = said->entries[i];
+    for (size_t i = 0; i < count; i++) {
+        struct entry *entry = entries[i];
         if (r->entry_count - before < LIMIT_REPAIR_ENTRIES && is_good(r, entry)) {
             r->entries = mem_grow(r->entries, &r->entry_capacity, r->entry_count + 1,
                                   sizeof(struct entry *));

@@ -35,6 +35,7 @@ enum change {
     CHANGE_REPLACE,
     CHANGE_DROP,
     CHANGE_SNAPSHOT,
+    CHANGE_READ, /* reading our own copy of the next target */
 };
 
 struct peer {
@@ -124,9 +125,10 @@ void repair_ask_all(struct repair *r, enum effort effort, uint64_t now_ms,
 void repair_ask_peer(const struct repair *r, const struct peer *p, struct repair_actions *actions);
 /* The first target of the verdict that is not fetched yet; false: none. */
 bool repair_next_target(const struct repair *r, uint64_t *index, uint64_t *term);
-/* Requests the next targets from a peer. Returns false if no usable peer has the first of them. */
+/* Requests the next targets from a peer, or else the first of them from our own disk. Returns false
+ * if nobody has it. */
 bool repair_fetch(struct repair *r, uint64_t now_ms, struct repair_actions *actions);
-/* Keeps the wanted entries of a response, and returns their number. */
-size_t repair_take_entries(struct repair *r, struct repair_said *said);
+/* Keeps the wanted ones of these entries, and returns their number. */
+size_t repair_take_entries(struct repair *r, struct entry *const *entries, size_t count);
 
 #endif

@@ -137,6 +137,21 @@ const struct judge_peer *judge_holder(const struct judge *j, uint64_t index, uin
     return NULL;
 }
 
+bool judge_has_copy(const struct judge *j, uint64_t index, uint64_t term)
+{
+    CHECK(index > 0);
+    CHECK(term > 0);
+    return j->log != NULL && j->log->has_copy != NULL &&
+           j->log->has_copy(j->log->context, index, term);
+}
+
+static bool is_held(const struct judge *j, uint64_t index, uint64_t term)
+{
+    CHECK(index > 0);
+    CHECK(term > 0);
+    return judge_holder(j, index, term) != NULL || judge_has_copy(j, index, term);
+}
+
 static bool is_leading(const struct judge_peer *p)
 {
     CHECK(p->id != 0);
@@ -280,7 +295,7 @@ static void fill_gap(const struct judge *j, const struct gap *g, struct verdict 
     for (uint64_t i = g->first; i <= g->last && *room > 0; i++) {
         const char *rule;
         uint64_t term = target_term(j, g, i, &rule);
-        if (term == 0 || judge_holder(j, i, term) == NULL) {
+        if (term == 0 || !is_held(j, i, term)) {
             continue;
         }
         slot_runs_add(&out->targets, (struct slot_run){i, 1, {.kind = SLOT_WHOLE, .term = term}});
@@ -423,7 +438,7 @@ static bool add_gap(const struct judge *j, const struct judge_peer *p, struct ve
     bool all = peer_agrees(p, j->base, j->base_term);
     for (uint64_t i = j->gap_first; i <= j->base && all; i++) {
         struct slot slot;
-        all = peer_slot(p, i, &slot) && is_known(slot) && judge_holder(j, i, slot.term) != NULL;
+        all = peer_slot(p, i, &slot) && is_known(slot) && is_held(j, i, slot.term);
         if (all) {
             slot.kind = SLOT_WHOLE;
             slot_runs_add(&out->targets, (struct slot_run){i, 1, slot});
@@ -456,7 +471,7 @@ static bool close_gap(const struct judge *j, struct verdict *out)
 }
 
 /* Adds the reference log from 'from' on to the targets. Fails unless each entry's term is known
- * and some peer has the entry intact. */
+ * and some node has the entry intact. */
 static bool set_replace(const struct judge *j, const struct judge_peer *p, uint64_t from,
                         struct verdict *out)
 {
@@ -465,7 +480,7 @@ static bool set_replace(const struct judge *j, const struct judge_peer *p, uint6
     uint64_t last = WEAK(C3_SLOT) ? from : p->said->last;
     for (uint64_t i = from; i <= last; i++) {
         struct slot slot;
-        if (!peer_slot(p, i, &slot) || !is_known(slot) || judge_holder(j, i, slot.term) == NULL) {
+        if (!peer_slot(p, i, &slot) || !is_known(slot) || !is_held(j, i, slot.term)) {
             verdict_deinit(out);
             return false;
         }

@@ -30,6 +30,7 @@ struct judge {
     bool end_unknown;
     bool replace_too_long; /* a replacement did not fit in memory, so use a snapshot instead */
     const struct slot_runs *own;                /* our slots from base + 1 to 'last' */
+    const struct log_view *log;                 /* for our own copies; NULL: there are none */
     const struct configuration *configurations; /* oldest first */
     size_t configuration_count;
     const struct judge_peer *peers;
@@ -38,7 +39,7 @@ struct judge {
 
 enum verdict_kind {
     VERDICT_WAIT,     /* no rule applies */
-    VERDICT_FILL,     /* fill the holes in 'targets', which some peer has intact */
+    VERDICT_FILL,     /* fill the holes in 'targets', which some node has intact */
     VERDICT_SNAPSHOT, /* peer 'id' has 'index' (of 'term') in a snapshot */
     VERDICT_DROP,     /* store a term above 'term', then drop all entries from 'index' on */
     /* Like VERDICT_DROP, but atomically appends 'targets'. If the log ends below our checkpoint,
@@ -71,6 +72,8 @@ uint64_t judge_our_term(const struct judge *j, uint64_t index);
 uint64_t judge_first_hole(const struct judge *j);
 /* A peer that is known to have this entry whole and can be asked for it, or NULL. */
 const struct judge_peer *judge_holder(const struct judge *j, uint64_t index, uint64_t term);
+/* Whether our own disk has an intact copy of this entry (C8). */
+bool judge_has_copy(const struct judge *j, uint64_t index, uint64_t term);
 /* Whether a peer reports a live leader with a term below ours. Such a leader cannot justify a
  * drop, and its followers do not raise their term unless the request insists. */
 bool judge_leader_is_behind(const struct judge *j);

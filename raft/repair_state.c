@@ -146,6 +146,7 @@ struct judge repair_judge_of(const struct repair *r, struct judge_peer *peers)
         .end_unknown = r->end_unknown,
         .replace_too_long = r->replace_too_long,
         .own = &r->own,
+        .log = &r->log,
         .configurations = r->configurations,
         .configuration_count = r->configuration_count,
         .peers = peers,

@@ -230,6 +230,7 @@ void wal_abandon(struct wal *w)
     wal_pool_deinit(&w->pool);
     wal_table_deinit(&w->table);
     wal_holes_deinit(&w->holes);
+    mem_free(w->copies.items);
     mem_free(w->lost);
     mem_free(w->drafts);
     buf_deinit(&w->scratch);

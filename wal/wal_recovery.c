@@ -677,6 +677,9 @@ static enum err_code recover(struct recovery *r, struct err *e)
     }
     if (code == ERR_OK) {
         wal_holes_rebuild(&r->w->holes, &r->w->table);
+        code = wal_copies_collect(r->w, &r->sides, e);
+    }
+    if (code == ERR_OK) {
         fill_report(r);
         log_report(r);
         if (r->report->loss_found) {

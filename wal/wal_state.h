@@ -4,6 +4,7 @@
 #define TIDEMARK_WAL_WAL_STATE_H
 
 #include "wal/wal.h"
+#include "wal/wal_copies.h"
 #include "wal/wal_holes.h"
 #include "wal/wal_labels.h"
 #include "wal/wal_pool.h"
@@ -26,6 +27,7 @@ struct wal {
     struct wal_writer writer;
     struct wal_table table;
     struct wal_holes holes;
+    struct wal_copies copies;
     struct wal_lost *lost; /* lost headers that a repair can rebuild, sorted by LSN */
     size_t lost_count;
 

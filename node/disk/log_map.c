@@ -64,6 +64,38 @@ static void add_run(struct log_map *map, size_t *capacity, const struct log_run 
     map->runs[map->run_count++] = *run;
 }
 
+static const struct log_run *run_of(const struct log_map *map, uint64_t index)
+{
+    /* The last run that starts at or before the index. */
+    size_t low =
+        sorted_place(map->runs, map->run_count, SORTED_BY(struct log_run, index), index + 1);
+    CHECK(low > 0);
+    return &map->runs[low - 1];
+}
+
+/* Returns the term of the entry before (next, term), or 0. Any header of that entry states it. And
+ * a leader never replaces its own entries, so one of the same term is its predecessor. */
+static uint64_t term_before(const struct wal_copies *copies, uint64_t next, uint64_t term)
+{
+    uint64_t before = wal_copies_before(copies, next, term);
+    return before == 0 && wal_copies_find(copies, next - 1, term) != NULL ? term : before;
+}
+
+/* Gives a term to the unknown holes before known entries (safety-rules.md C8). */
+static void identify_holes(struct log_map *map)
+{
+    for (size_t i = map->hole_count; i-- > 0;) {
+        struct wal_hole *hole = &map->holes[i];
+        if (!hole->unknown || hole->index == map->last) {
+            continue;
+        }
+        uint64_t next = hole->index + 1;
+        bool is_hole = i + 1 < map->hole_count && hole[1].index == next;
+        uint64_t term = is_hole ? hole[1].term : run_of(map, next)->term;
+        hole->term = term != 0 ? term_before(&map->copies, next, term) : 0;
+    }
+}
+
 void log_map_take(struct log_map *map, const struct wal *w)
 {
     *map = (struct log_map){
@@ -90,12 +122,20 @@ void log_map_take(struct log_map *map, const struct wal *w)
     }
     const struct wal_hole *holes = wal_holes(w, &map->hole_count);
     map->holes = mem_dup(holes, map->hole_count * sizeof *holes);
+    const struct wal_copies *copies = wal_copies(w);
+    if (copies->count > 0) {
+        map->copies =
+            (struct wal_copies){mem_dup(copies->items, copies->count * sizeof *copies->items),
+                                copies->count, copies->count};
+        identify_holes(map);
+    }
 }
 
 void log_map_deinit(struct log_map *map)
 {
     mem_free(map->runs);
     mem_free(map->holes);
+    mem_free(map->copies.items);
     *map = (struct log_map){0};
 }
 
@@ -107,15 +147,6 @@ static const struct wal_hole *find_hole(const struct log_map *map, uint64_t inde
     return found ? &map->holes[low] : NULL;
 }
 
-static const struct log_run *run_of(const struct log_map *map, uint64_t index)
-{
-    /* The last run that starts at or before the index. */
-    size_t low =
-        sorted_place(map->runs, map->run_count, SORTED_BY(struct log_run, index), index + 1);
-    CHECK(low > 0);
-    return &map->runs[low - 1];
-}
-
 struct slot log_map_at(const struct log_map *map, uint64_t index)
 {
     if (index < map->first) {
@@ -125,7 +156,7 @@ struct slot log_map_at(const struct log_map *map, uint64_t index)
         return (struct slot){.kind = map->end_unknown ? SLOT_UNKNOWN : SLOT_NEVER_HAD};
     }
     const struct wal_hole *hole = find_hole(map, index);
-    if (hole != NULL && hole->unknown) {
+    if (hole != NULL && hole->unknown && hole->term == 0) {
         return (struct slot){.kind = SLOT_UNKNOWN};
     }
     const struct log_run *run = run_of(map, index);
@@ -168,7 +199,12 @@ static struct slot view_at(void *context, uint64_t index)
     return log_map_at(context, index);
 }
 
+static bool view_has_copy(void *context, uint64_t index, uint64_t term)
+{
+    return wal_copies_find(&((const struct log_map *)context)->copies, index, term) != NULL;
+}
+
 struct log_view log_map_view(struct log_map *map)
 {
-    return (struct log_view){map, view_first, view_last, view_end_unknown, view_at};
+    return (struct log_view){map, view_first, view_last, view_end_unknown, view_at, view_has_copy};
 }

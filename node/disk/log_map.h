@@ -9,7 +9,7 @@
 
 #include "raft/raft_log.h"
 #include "raft/repair.h"
-#include "wal/wal.h"
+#include "wal/wal_copies.h"
 
 struct log_run {
     uint64_t index; /* first log index of the run */
@@ -23,8 +23,9 @@ struct log_map {
     bool end_unknown;
     struct log_run *runs;
     size_t run_count;
-    struct wal_hole *holes;
+    struct wal_hole *holes; /* an unknown one has a term if a copy states it */
     size_t hole_count;
+    struct wal_copies copies;
     uint64_t lsn_end, lsn_durable;
     struct wal_stats stats;
 };

@@ -21,6 +21,7 @@ enum member_weaken {
     WEAKEN_CUTS = 1U << 6,
     /* E6: a stop makes no checkpoint and does not transfer leadership. */
     WEAKEN_CLEAN_STOP = 1U << 7,
+    WEAKEN_OWN_COPIES = 1U << 8,   /* C8: a repair ignores the intact records at its holes */
     WEAKEN_LEADER_GONE = 1U << 9,  /* I: a dead leader is noticed only after a timeout */
     WEAKEN_CHECKPOINTS = 1U << 10, /* E2: a slow node skips a checkpoint */
     WEAKEN_FORMING = 1U << 11,  /* B4: clients are served before all initial members have joined */

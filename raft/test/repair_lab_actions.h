@@ -267,6 +267,7 @@ static inline struct repair_event lab_change(struct lab *lab, struct lab_node *n
         }
         return event;
     case REPAIR_ASK:
+    case REPAIR_READ:
     case REPAIR_WAITS:
     case REPAIR_DONE:
         break;
@@ -300,6 +301,8 @@ static inline bool lab_run_action(struct lab *lab, struct lab_node *n, struct re
     case REPAIR_ASK:
         lab_send(lab, n->number, a->id - 1, true, buf_bytes(&a->message));
         return false;
+    case REPAIR_READ:
+        PANIC("the logs of the lab have no copies");
     case REPAIR_WAITS:
         mem_free(n->waits);
         n->waits = a->text;

@@ -121,7 +121,7 @@ static inline struct slot lab_at(void *context, uint64_t index)
 
 static inline struct log_view lab_view(struct lab_node *n)
 {
-    return (struct log_view){n, lab_first, lab_last, lab_end_unknown, lab_at};
+    return (struct log_view){n, lab_first, lab_last, lab_end_unknown, lab_at, NULL};
 }
 
 static inline void lab_put(struct lab_node *n, uint64_t index, uint64_t term)

@@ -37,7 +37,7 @@ static struct slot at(void *context, uint64_t index)
 
 static struct log_view view_of(struct log *log)
 {
-    return (struct log_view){log, first_of, last_of, end_of, at};
+    return (struct log_view){log, first_of, last_of, end_of, at, NULL};
 }
 
 static struct slot whole(uint64_t term)

@@ -117,7 +117,7 @@ PARTS = [
         Command(46, 2500, "sources", "scripts/check --all", TIDIED)]),
     Part("dev", "full rounds of tests, the simulator, queries compared with PostgreSQL",
          build_with_releases("dev"), [
-             tests(3, 1, ctest("dev", "-R cluster.memory_budget", FULL)),
+             tests(5, 2, ctest("dev", "-R 'cluster.memory_budget|sim.damage_dense'", FULL)),
              Sample(2, 65, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
              Sample(7, 2, "sampled tests", ctest(
                  "dev", f"-L 'cluster|slow' -LE nightly -E '{DETACHED}|{SEEDED}'", FULL), 4),

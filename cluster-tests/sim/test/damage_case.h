@@ -248,6 +248,16 @@ static inline bool may_merge_manifests(const struct world *w)
     return corrupt > 1;
 }
 
+/* The oracle does not see the records at a log's holes, with which rule C8 may repair more. */
+static inline bool has_copies(const struct world *w)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < w->node_count; i++) {
+        count += wal_copies(storage_wal(w->nodes[i].storage, STORAGE_RAFT))->count;
+    }
+    return count > 0;
+}
+
 /* False: the cluster waits, rightly. */
 static inline bool play_case(struct world *w, const struct experiment *x, struct tally *t)
 {
@@ -275,8 +285,9 @@ static inline bool play_case(struct world *w, const struct experiment *x, struct
     t->cases++;
     bool decided = rules_decide(w);
     bool may_merge = x->checkpoints && may_merge_manifests(w);
+    bool may_copy = lost == 0 && has_copies(w);
     bool serves = settles(w);
-    decided = decided || (serves && may_merge);
+    decided = decided || (serves && (may_merge || may_copy));
     if (serves != decided) {
         check_end(w); /* says how it stands */
         world_fail(w, "case %" PRIu64 " %s, against rule C", t->cases,

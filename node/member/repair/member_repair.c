@@ -19,6 +19,7 @@ struct repair_job {
     uint64_t term;
     struct entry **entries;
     size_t count;
+    struct entry *copy; /* the result of REPAIR_READ */
     uint64_t commit;
     struct log_map map;
     bool disk_full; /* the disk was full; the job continues when there is space */
@@ -52,6 +53,16 @@ static enum err_code drop(struct repair_job *r, struct wal *w, struct err *e)
     return code == ERR_OK ? wal_sync(w, e) : code;
 }
 
+static void read_copy(struct repair_job *r, struct wal *w)
+{
+    struct buf storage = {0};
+    struct wal_entry record;
+    if (wal_copies_read(w, r->index, r->term, &storage, &record)) {
+        r->copy = log_map_entry(&record);
+    }
+    buf_deinit(&storage);
+}
+
 static enum err_code change_log(struct repair_job *r, struct wal *w, struct err *e)
 {
     switch (r->type) {
@@ -62,6 +73,9 @@ static enum err_code change_log(struct repair_job *r, struct wal *w, struct err 
         return drop(r, w, e);
     case REPAIR_SNAPSHOT: /* use our own checkpoint, and continue the log after it */
         return wal_cut(w, r->index, r->term, e);
+    case REPAIR_READ:
+        read_copy(r, w);
+        return ERR_OK;
     case REPAIR_ASK:
     case REPAIR_PERSIST_TERM:
     case REPAIR_WAITS:
@@ -117,13 +131,15 @@ static void done_repair(struct job *job)
         if (r->type == REPAIR_SNAPSHOT) {
             member_repair_installed(m, r->index, r->term);
         } else {
-            struct repair_event ev = {.type = REPAIR_FILLED};
+            struct repair_event ev = {
+                .type = r->type == REPAIR_READ ? REPAIR_COPIED : REPAIR_FILLED, .entry = r->copy};
             step_repair(m, &ev);
         }
     }
     for (size_t i = 0; i < r->count; i++) {
         entry_unref(r->entries[i]);
     }
+    entry_unref(r->copy);
     mem_free(r->entries);
     log_map_deinit(&r->map);
     mem_free(r);
@@ -235,6 +251,7 @@ static void run_repair_actions(struct member *m)
         case REPAIR_FILL:
         case REPAIR_REPLACE:
         case REPAIR_DROP:
+        case REPAIR_READ:
             submit_repair(m, a);
             break;
         case REPAIR_PERSIST_TERM:
@@ -324,6 +341,9 @@ void member_repair_start(struct member *m)
         .log = log_map_view(&m->loader.map),
         .ask_interval_ms = 200,
     };
+    if (is_weakened(m->options.weaken, WEAKEN_OWN_COPIES)) {
+        options.log.has_copy = NULL;
+    }
     m->repair.protocol = repair_start(&options, m->now_ms, &m->repair.actions);
     run_repair_actions(m);
     member_repair_peers(m);
@@ -596,7 +616,7 @@ void member_repair_request(struct member *m, uint64_t peer_id, struct bytes ques
         struct replica_status status = replica_status(m->replica);
         self.leader = status.leader;
         self.leader_term = status.leader != 0 ? status.term : 0;
-        self.log = (struct log_view){m, live_first, live_last, live_end_unknown, live_at};
+        self.log = (struct log_view){m, live_first, live_last, live_end_unknown, live_at, NULL};
     }
     if (member_doubt_hides_end(m)) {
         self.log.end_unknown = doubted_end_unknown;
