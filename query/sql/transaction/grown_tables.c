@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "sql/constraints/series_tags.h"
 #include "sql/transaction/transaction_state.h"
+#include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/catalog/table_field.h"
 
 /* --- comparing versions --- */
@@ -68,25 +69,58 @@ static bool has_only_grown(const struct table *old, const struct table *now)
            are_rules_shared(now, old);
 }
 
+static bool belongs_to(const struct table *sequence, const struct table *table)
+{
+    for (size_t i = 0; i < sequence->declared.dependency_count; i++) {
+        if (sequence->declared.dependencies[i].relation_id == table_relation_id(table)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* TRUNCATE ... RESTART IDENTITY leaves the definition as it was, but later rows get the values that
+ * ours have drawn. */
+static bool keeps_sequences(const struct table *table, const struct catalog *old,
+                            const struct catalog *now)
+{
+    for (size_t i = 0; old != NULL && i < catalog_list_count(now, CATALOG_LINKED); i++) {
+        const struct table *s = catalog_list_at(now, CATALOG_LINKED, i);
+        if (!table_is_sequence(s) || !belongs_to(s, table)) {
+            continue;
+        }
+        const struct table *was = catalog_table_of_id(old, s->id);
+        if (was == NULL || was->version != s->version) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* --- the steps --- */
 
-void sql_grown_tables_note(struct sql_transaction *t, const struct table *table)
+void sql_grown_tables_note(struct sql_transaction *t, const struct catalog *catalog,
+                           const struct table *table)
 {
     struct sql_written_tables *w = &t->written;
     for (size_t i = w->count; i-- > 0;) {
-        if (w->items[i] == table) {
+        if (w->items[i].table == table) {
             return;
         }
     }
-    w->items =
-        (struct table **)mem_grow((void *)w->items, &w->capacity, w->count + 1, sizeof *w->items);
-    w->items[w->count++] = table_ref((struct table *)(uintptr_t)table);
+    bool keeps = catalog != NULL && table->declared.needs_sql;
+    w->items = mem_grow(w->items, &w->capacity, w->count + 1, sizeof *w->items);
+    w->items[w->count++] = (struct sql_written_table){
+        table_ref((struct table *)(uintptr_t)table),
+        keeps ? catalog_ref((struct catalog *)(uintptr_t)catalog) : NULL};
 }
 
 void sql_grown_tables_forget(struct sql_transaction *t)
 {
     while (t->written.count > 0) {
-        table_unref(t->written.items[--t->written.count]);
+        const struct sql_written_table *last = &t->written.items[--t->written.count];
+        table_unref(last->table);
+        catalog_unref(last->catalog);
     }
 }
 
@@ -108,9 +142,11 @@ static uint32_t grown_version(const struct sql_transaction *t, const struct cata
     }
     uint32_t version = 0;
     for (size_t i = 0; i < t->written.count; i++) {
-        const struct table *old = t->written.items[i];
+        const struct table *old = t->written.items[i].table;
         if (strcmp(old->name, now->name) == 0 && strcmp(old->database, now->database) == 0) {
-            if (!has_only_grown(old, now)) {
+            if (!has_only_grown(old, now) ||
+                (old->version != now->version &&
+                 !keeps_sequences(now, t->written.items[i].catalog, catalog))) {
                 return 0;
             }
             version = now->version;
@@ -148,8 +184,8 @@ static bool is_any_version_old(const struct sql_written_tables *w, const struct 
 {
     bool is_old = false;
     for (size_t i = 0; i < w->count; i++) {
-        const struct table *now = catalog_table_of_id(catalog, w->items[i]->id);
-        is_old |= now != NULL && now->version > w->items[i]->version;
+        const struct table *now = catalog_table_of_id(catalog, w->items[i].table->id);
+        is_old |= now != NULL && now->version > w->items[i].table->version;
     }
     return is_old;
 }
@@ -189,7 +225,8 @@ const struct table *sql_grown_tables_find(struct sql_transaction *t, struct sql_
     if (is_final_insert(t->statement)) {
         const struct table *old = catalog_table_of_id(c->catalog, id);
         const struct table *now = catalog_table_of_id(catalog, id);
-        if (old != NULL && now != NULL && old->version == version && has_only_grown(old, now)) {
+        if (old != NULL && now != NULL && old->version == version && has_only_grown(old, now) &&
+            (now->version == version || keeps_sequences(now, c->catalog, catalog))) {
             return now;
         }
     }

@@ -139,7 +139,7 @@ void sql_transaction_close(struct sql_transaction *t)
     mem_free(t->counters.items);
     mem_free(t->closures.items);
     mem_free(t->closures.unlocked);
-    mem_free((void *)t->written.items);
+    mem_free(t->written.items);
     mem_free(t->savepoints.items);
     sql_context_deinit(&t->memory);
     mem_free(t);
@@ -294,7 +294,7 @@ bool sql_transaction_add_step(struct sql_transaction *t, struct sql_context *c,
               sql_transaction_account(t, c, &t->steps_accounted, t->steps.size + body->size);
     if (ok && table != NULL) {
         add_basis(t, table);
-        sql_grown_tables_note(t, table);
+        sql_grown_tables_note(t, c->catalog, table);
         sql_transaction_note_table(t, table);
     }
     if (ok) {

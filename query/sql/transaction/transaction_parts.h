@@ -120,9 +120,14 @@ struct sql_closures {
 
 /* --- grown_tables.c --- */
 
+struct sql_written_table {
+    struct table *table;     /* one reference */
+    struct catalog *catalog; /* for the table's sequences; one reference, or NULL */
+};
+
 /* The definitions that writes were checked against. A rollback to a savepoint removes none. */
 struct sql_written_tables {
-    struct table **items; /* one reference each */
+    struct sql_written_table *items;
     size_t count;
     size_t capacity;
 };
