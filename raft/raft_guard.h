@@ -18,6 +18,7 @@
  *   G15 a candidate keeps raising its term and keeps disrupt_leader set      liveness
  *   G16 a restarted sole voter leads again without a new term                safety
  *   G17 an idle peer counts as unreachable at another peer's heartbeat       slow
+ *   G18 the election timer runs while a term or a vote is being stored       liveness
  *
  * A guard uses only its arguments. Tests disable one through raft_guards.off to show the defect. */
 #ifndef TIDEMARK_RAFT_RAFT_GUARD_H
@@ -44,6 +45,7 @@ enum raft_guard_number {
     RAFT_G15,
     RAFT_G16,
     RAFT_G17,
+    RAFT_G18,
     /* Rules of safety-rules.md that tests can disable in the same way. */
     RAFT_B1,            /* messages wait for hard state */
     RAFT_B5_HELD,       /* majorities before a membership step */

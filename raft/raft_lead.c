@@ -156,6 +156,7 @@ void raft_lead_end(struct replica *r)
         r->peers[i].announce_ms = 0;
         raft_send_lost(&r->peers[i]);
         r->peers[i].feed = (struct raft_feed){0};
+        r->peers[i].stores = (struct raft_store_times){0};
         r->peers[i].transfer = (struct raft_guard_transfer){0};
     }
     fail_reads(r);
@@ -351,6 +352,41 @@ static uint64_t best_target(const struct replica *r)
     return best;
 }
 
+/* Times the newest entry at each peer that is not being timed. */
+static void time_stores(struct replica *r)
+{
+    CHECK(r->leading);
+    CHECK(r->peer_count <= LIMIT_NODES_MAX);
+    for (size_t i = 0; i < r->peer_count; i++) {
+        struct raft_store_times *s = &r->peers[i].stores;
+        uint64_t match = raft_lead_match(r, r->peers[i].id);
+        if (s->index != 0 && match >= s->index) {
+            CHECK(s->since_ms <= r->now_ms);
+            *s = (struct raft_store_times){.last_ms = r->now_ms - s->since_ms,
+                                           .before_ms = s->last_ms};
+        }
+        if (s->index == 0 && match < r->log.last) {
+            s->index = r->log.last;
+            s->since_ms = r->now_ms;
+        }
+    }
+}
+
+/* The successor must catch up and store its term before this node learns that it campaigns. A write
+ * that is accepted earlier would make it lose the election. */
+static uint64_t transfer_limit_ms(struct replica *r, uint64_t target)
+{
+    enum { SYNCS = 4 };
+    const struct raft_peer *peer = raft_peer_find(r, target);
+    uint64_t election_ms = r->options.election_ms;
+    uint64_t store_ms = peer != NULL ? peer->stores.last_ms : 0;
+    CHECK(r->leading);
+    CHECK(election_ms > r->options.heartbeat_ms);
+    store_ms = store_ms < election_ms ? store_ms : election_ms;
+    return (RAFT_TRANSFER_ELECTIONS * election_ms) +
+           (store_ms > r->options.heartbeat_ms ? SYNCS * store_ms : 0);
+}
+
 enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err *e)
 {
     const struct configuration *c = raft_history_last(&r->history);
@@ -373,8 +409,7 @@ enum err_code raft_lead_transfer(struct replica *r, uint64_t target, struct err 
     CHECK(configuration_is_voter(c, target));
     r->transfer.wanted = true;
     r->transfer.target = target;
-    r->transfer.deadline_ms =
-        r->now_ms + (uint64_t)RAFT_TRANSFER_ELECTIONS * r->options.election_ms;
+    r->transfer.deadline_ms = r->now_ms + transfer_limit_ms(r, target);
     return ERR_OK;
 }
 
@@ -416,6 +451,7 @@ void raft_lead_settle(struct replica *r)
         }
         raft_send_announce(r, &r->peers[i]);
     }
+    time_stores(r);
     settle_transfer(r);
     if (!r->stopped && r->core.state == RAFT_LEADER) {
         raft_change_settle(r);

@@ -67,6 +67,13 @@ struct raft_contact {
     uint64_t peer_clock_ms; /* the peer's clock when bytes first stood in, or 0 */
 };
 
+/* How long a peer took to store our entries. One entry at a time is timed. */
+struct raft_store_times {
+    uint64_t index; /* the entry that is being timed, or 0 */
+    uint64_t since_ms;
+    uint64_t last_ms, before_ms; /* the latest two results */
+};
+
 struct raft_peer {
     uint64_t id;
     uint64_t heard_ms;    /* last message of any kind; 0: never */
@@ -81,6 +88,7 @@ struct raft_peer {
     struct raft_flight flight;
     unsigned pace; /* quickly stored batches less slow ones; sets a feed's batch size and window */
     struct raft_contact contact;
+    struct raft_store_times stores;
     uint64_t loss_round;                 /* the unanswered ping that follows a lost flight, or 0 */
     struct raft_guard_transfer transfer; /* the transfer of our snapshot to the peer */
 };
@@ -182,6 +190,7 @@ struct replica {
     struct raft_outbox outbox;
     uint64_t hard_term; /* the term of the latest ACTION_HARD_STATE */
     uint64_t hard_vote;
+    uint64_t hard_since_ms;                  /* when the pending hard state writes began */
     struct raft_peer peers[LIMIT_NODES_MAX]; /* members; removed ones are dropped lazily */
     size_t peer_count;
 

@@ -268,6 +268,7 @@ static void ask_for_pre_votes(struct replica *r)
         r->core.follower_state.randomized_election_timeout = 0;
     } else {
         r->core.candidate_state.randomized_election_timeout = 0;
+        r->core.election_timer_start = r->now_ms; /* G18 may have moved it ahead */
     }
     raft_guard_candidate(&r->guards, &r->core);
     struct raft_input input = {.event = {.type = RAFT_TIMEOUT}};

@@ -162,6 +162,7 @@ static void promise(struct replica *r, uint64_t term, uint64_t vote)
     }
     r->hard_term = term;
     r->hard_vote = vote;
+    r->hard_since_ms = raft_outbox_waits(&r->outbox) ? r->hard_since_ms : r->now_ms;
     raft_outbox_hard_state(&r->outbox, term, vote, r->actions);
 }
 

@@ -314,9 +314,40 @@ void replica_close(struct replica *r)
 
 /* --- events --- */
 
+/* G18. No message leaves before the hard state is durable, so nobody can answer meanwhile. */
+static bool timer_awaits_disk(const struct replica *r)
+{
+    CHECK(r->hard_since_ms <= r->now_ms);
+    return r->core.state != RAFT_LEADER && raft_outbox_waits(&r->outbox) &&
+           raft_guard_is_on(&r->guards, RAFT_G18);
+}
+
+/* Gives the election timer back the time of the write. A candidate gets it twice, because its
+ * voters now have to do the same. */
+static enum err_code on_hard_state_durable(struct replica *r, struct err *e)
+{
+    CHECK(r->actions != NULL);
+    CHECK(r->outbox.durable <= r->outbox.asked);
+    bool was_paused = timer_awaits_disk(r);
+    enum err_code code = raft_outbox_durable(&r->outbox, r->actions, e);
+    if (was_paused && !raft_outbox_waits(&r->outbox)) {
+        uint64_t ms = r->now_ms - r->hard_since_ms;
+        uint64_t start_ms = r->core.election_timer_start + ms;
+        r->core.election_timer_start = start_ms < r->now_ms ? start_ms : r->now_ms;
+        if (r->core.state == RAFT_CANDIDATE && !r->core.candidate_state.in_pre_vote) {
+            uint64_t ms_max = 2 * (uint64_t)r->election_ms;
+            r->core.election_timer_start += ms < ms_max ? ms : ms_max;
+        }
+    }
+    return code;
+}
+
 static uint64_t core_deadline(const struct replica *r)
 {
     uint64_t timeout = raft_timeout(&r->core);
+    if (timer_awaits_disk(r) && timeout < r->hard_since_ms + RAFT_VOTE_MS) {
+        timeout = r->hard_since_ms + RAFT_VOTE_MS;
+    }
     CHECK(r->options.heartbeat_ms > 0);
     CHECK(r->options.election_ms > r->options.heartbeat_ms);
     return raft_guard_timeout(&r->guards, timeout, r->timeout_ms, r->options.heartbeat_ms);
@@ -441,7 +472,7 @@ static enum err_code dispatch(struct replica *r, struct event *event, struct err
     case EVENT_SUBMIT:
         return raft_lead_submit(r, event, e);
     case EVENT_HARD_STATE_DURABLE:
-        return raft_outbox_durable(&r->outbox, r->actions, e);
+        return on_hard_state_durable(r, e);
     case EVENT_APPEND_DURABLE:
         return on_append_durable(r, event, e);
     case EVENT_LOG_READ:
@@ -573,6 +604,19 @@ bool replica_peer(const struct replica *r, uint64_t id, uint64_t *match_index, u
         }
     }
     return false;
+}
+
+uint64_t replica_peer_store_ms(const struct replica *r, uint64_t id)
+{
+    CHECK(r != NULL);
+    CHECK(id != 0);
+    for (size_t i = 0; i < r->peer_count; i++) {
+        const struct raft_store_times *s = &r->peers[i].stores;
+        if (r->peers[i].id == id) {
+            return s->last_ms < s->before_ms ? s->last_ms : s->before_ms;
+        }
+    }
+    return 0;
 }
 
 bool replica_term_at(const struct replica *r, uint64_t index, uint64_t *term)

@@ -225,6 +225,8 @@ struct replica_status replica_status(const struct replica *r);
 const struct configuration *replica_configuration(const struct replica *r);
 /* Leader: highest index known durable at a peer, and ms since it was heard. False: not known. */
 bool replica_peer(const struct replica *r, uint64_t id, uint64_t *match_index, uint64_t *silent_ms);
+/* Leader: how long a peer takes to store an entry, as the lower of two measurements. 0: not known. */
+uint64_t replica_peer_store_ms(const struct replica *r, uint64_t id);
 /* Returns the staleness of the applied state: the time since it was last known to include all
  * acknowledged writes. Returns UINT64_MAX if that has not been known since the start. The true
  * age can be two election timeouts higher, because a shorter partition or pause goes unnoticed. */

@@ -14,7 +14,7 @@
 
 enum {
     HEALED_COMMITS = 5,
-    QUIET_MS = 4000, /* long enough for the leader to end a silent node's lease */
+    QUIET_MS = 5500, /* long enough for the leader to end a silent node's lease */
     IDLE_MS_MAX = 150,
 };
 

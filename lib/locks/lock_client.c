@@ -284,6 +284,9 @@ void lock_client_receive(struct lock_client *c, uint64_t node, const struct lock
     if (c->state != LIVE) {
         begin_lease(c, message);
     }
+    if (c->timeout_ms != 0 && message->timeout_ms > c->timeout_ms) {
+        c->timeout_ms = message->timeout_ms;
+    }
     c->confirmed_ms = message->stamp_ms > c->confirmed_ms ? message->stamp_ms : c->confirmed_ms;
     if (c->confirmed_ms > now_ms || !lock_stream_receive(&c->stream, message, now_ms) ||
         !take_records(c)) {

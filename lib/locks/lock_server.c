@@ -432,6 +432,9 @@ void lock_server_receive(struct lock_server *s, uint64_t node, const struct lock
         return;
     }
     l->heard_ms = now_ms;
+    /* A lease follows a raised timeout. It keeps a higher one, on which its node may rely (L5). */
+    uint64_t timeout_ms = l->timeout_ms != 0 ? s->host.timeout_ms(s->host.context, node) : 0;
+    l->timeout_ms = timeout_ms > l->timeout_ms ? timeout_ms : l->timeout_ms;
     l->stamp_ms = message->stamp_ms > l->stamp_ms ? message->stamp_ms : l->stamp_ms;
     l->reply_due |= message->kind == LOCK_MESSAGE_PING;
     if (message->kind == LOCK_MESSAGE_LEAVE ||

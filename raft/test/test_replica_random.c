@@ -269,7 +269,7 @@ TEST(replica_random, finds_what_a_missing_rule_does)
 {
     struct weakened all[] = {
         {FIVE, RAFT_READS, "stale read", 222},
-        {THREE, RAFT_B1, "lead in term", 27},
+        {THREE, RAFT_B1, "lead in term", 30},
         {THREE, RAFT_G2, "Assertion", 1},
         {MEMBERS, RAFT_G4, "Assertion", 1},
         {GROWING, RAFT_G16, "applies another entry", 1},

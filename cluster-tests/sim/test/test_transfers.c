@@ -2,9 +2,11 @@
 /* Requests without ids that are open while the leadership is transferred, and transactions whose
  * locks are lost. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "base/mem.h"
 #include "node/member/commit/member_read.h"
+#include "node/member/member_internal.h"
 #include "node/member/member_weaken.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
@@ -49,8 +51,10 @@ static struct member_request *begin_call(struct call *c, struct node *n)
 static struct stage *open_stage(uint64_t seed)
 {
     struct stage *s = mem_zalloc(sizeof *s);
-    s->world = open_scene(
-        &(struct world_options){.versions = WORLD_NEWEST, .seed = seed, .fixed_sizes = true});
+    s->world = open_scene(&(struct world_options){.versions = WORLD_NEWEST,
+                                                  .seed = seed,
+                                                  .fixed_sizes = true,
+                                                  .verbose = getenv("TIDEMARK_TRACE") != NULL});
     stop_clients(s->world);
     wait_for_rest(s->world);
     s->nodes[0] = wait_for_leader(s->world, &s->nodes[1]);
@@ -210,12 +214,18 @@ static void run_sql(struct sessions *s, size_t node, const char *text, const cha
 static void open_sessions(struct sessions *s, unsigned weaken)
 {
     *s = (struct sessions){.stage = open_stage(1), .trial.weaken = weaken};
+    /* A node that needs a snapshot would wait for the views of the sessions. */
+    s->stage->world->log_keep = 0;
+    for (size_t i = 0; i < 3; i++) {
+        restart_node(s->stage->nodes[i]);
+    }
+    wait_for_rest(s->stage->world);
+    s->stage->nodes[0] = wait_for_leader(s->stage->world, &s->stage->nodes[1]);
     for (size_t i = 0; i < 3; i++) {
         s->at[i] = connection_open(s->stage->world, &s->trial);
         connection_connect(s->at[i], s->stage->nodes[i], "0");
         (void)await_state(s, i);
     }
-    /* A node that needs a snapshot would wait for the views of the sessions. */
     run_sql(s, 0, "SET CLUSTER SETTING ts.wal.checkpoint_interval = '1h'", "");
     run_sql(s, 0, "CREATE TABLE a (id int PRIMARY KEY, v int); INSERT INTO a VALUES (1, 0)", "");
 }
@@ -286,5 +296,166 @@ TEST(transfers, a_transaction_on_a_lagging_node_fails_and_frees_its_row)
     REQUIRE(!connection_is_busy(s.at[1]) && !connection_is_busy(s.at[2]));
     EXPECT_STR(await_state(&s, 1), "40001");
     EXPECT_STR(await_state(&s, 2), "");
+    close_sessions(&s);
+}
+
+static void insert_across_a_truncation(const char *truncation, const char *state)
+{
+    struct sessions s;
+    open_sessions(&s, 0);
+    run_sql(&s, 0, "CREATE TABLE t (id serial PRIMARY KEY, v text)", "");
+    run_sql(&s, 0, "CREATE TABLE u (id int GENERATED ALWAYS AS IDENTITY, v text)", "");
+    run_sql(&s, 0, "CREATE TABLE o (id int); CREATE SEQUENCE own OWNED BY o.id", "");
+    run_sql(&s, 0, "INSERT INTO t (v) VALUES ('a'), ('b')", "");
+    run_sql(&s, 1,
+            "BEGIN; INSERT INTO t (v) VALUES ('c'); INSERT INTO u (v) VALUES ('c'); "
+            "INSERT INTO o VALUES (nextval('own'))",
+            "");
+    pause_node(s.stage->nodes[1], true);
+    run_sql(&s, 2, truncation, "");
+    pause_node(s.stage->nodes[1], false);
+    connection_send(s.at[1], "COMMIT");
+    EXPECT_STR(await_state(&s, 1), state);
+    close_sessions(&s);
+}
+
+TEST(transfers, l11_an_insert_does_not_outlast_the_restart_of_its_sequence)
+{
+    insert_across_a_truncation("TRUNCATE t RESTART IDENTITY", "40001");
+    insert_across_a_truncation("TRUNCATE u RESTART IDENTITY", "40001");
+    insert_across_a_truncation("TRUNCATE o RESTART IDENTITY", "40001");
+    insert_across_a_truncation("TRUNCATE t, u, o", "");
+}
+
+/* --- slow disks --- */
+
+static void slow_down(struct node *n, uint64_t sync_ms)
+{
+    n->sync_us = sync_ms * WORLD_MS;
+    n->sync_until_us = UINT64_MAX / 2;
+}
+
+static void lock_on_each_node(struct sessions *s)
+{
+    static const char *const locks[] = {"SELECT 1 FROM pg_advisory_lock(1)",
+                                        "SELECT 1 FROM pg_advisory_lock(2)",
+                                        "SELECT 1 FROM pg_advisory_lock(3)"};
+    for (size_t i = 0; i < 3; i++) {
+        run_sql(s, i, locks[i], "");
+    }
+}
+
+static void expect_leases(struct sessions *s)
+{
+    world_run_for(s->stage->world, 10 * WORLD_SECOND);
+    for (size_t i = 0; i < 3; i++) {
+        struct lock_client_stats stats = member_lock_stats(s->stage->nodes[i]->member).client;
+        EXPECT(stats.lease != 0);
+        EXPECT_UINT(stats.leases_lost, 0);
+    }
+}
+
+static uint64_t term_now(const struct stage *s)
+{
+    return member_status(s->nodes[0]->member).replica.term;
+}
+
+/* Repeats the request as the command does. */
+static void transfer_to_next(struct stage *s)
+{
+    s->nodes[0] = wait_for_leader(s->world, &s->nodes[1]);
+    uint64_t since_us = s->world->now_us;
+    for (transfer(s); s->transfer.answered && s->transfer.code == ERR_UNAVAILABLE; transfer(s)) {
+        run_step(s->world, since_us, 100 * WORLD_MS);
+    }
+}
+
+/* An UPDATE starts a checkpoint. */
+static void transfer_on_slow_disks(uint64_t sync_ms, const char *write)
+{
+    struct sessions s;
+    open_sessions(&s, 0);
+    for (size_t i = 0; i < 3; i++) {
+        slow_down(s.stage->nodes[i], sync_ms);
+    }
+    lock_on_each_node(&s);
+    for (uint64_t i = 0; i < 4; i++) {
+        test_context("syncs of %u ms, %s, transfer %u", (unsigned)sync_ms, write, (unsigned)i);
+        uint64_t term = term_now(s.stage);
+        run_sql(&s, 0, write, "");
+        world_run_for(s.stage->world, i * sync_ms / 2 * WORLD_MS);
+        transfer_to_next(s.stage);
+        expect_leases(&s);
+        bool is_refused = s.stage->transfer.code == ERR_STATE && sync_ms > 250;
+        EXPECT_STR(is_refused ? "" : s.stage->transfer.text, "");
+        EXPECT(leader(s.stage->world) == s.stage->nodes[is_refused ? 0 : 1]);
+        EXPECT_UINT(term_now(s.stage), term + (is_refused ? 0 : 1));
+    }
+    close_sessions(&s);
+}
+
+static const char insert_row[] = "INSERT INTO a SELECT max(id) + 1, 0 FROM a";
+
+TEST(transfers, on_slow_disks_a_transfer_takes_one_term_and_keeps_all_locks)
+{
+    for (uint64_t sync_ms = 100; sync_ms <= 500; sync_ms += 50) {
+        transfer_on_slow_disks(sync_ms, insert_row);
+    }
+}
+
+TEST(transfers, on_slow_disks_a_transfer_waits_for_a_checkpoint)
+{
+    transfer_on_slow_disks(100, "UPDATE a SET v = v + 1");
+    transfer_on_slow_disks(250, "UPDATE a SET v = v + 1");
+}
+
+static void lock_on_very_slow_disks(struct sessions *s)
+{
+    open_sessions(s, 0);
+    lock_on_each_node(s);
+    for (size_t i = 0; i < 3; i++) {
+        slow_down(s->stage->nodes[i], 1000);
+    }
+    run_sql(s, 0, insert_row, "");
+    run_sql(s, 0, insert_row, "");
+}
+
+TEST(transfers, x4_a_transfer_that_would_outlast_the_leases_is_refused)
+{
+    struct sessions s;
+    lock_on_very_slow_disks(&s);
+    transfer(s.stage);
+    EXPECT_ERR(s.stage->transfer.code, ERR_STATE);
+    EXPECT_CONTAINS(s.stage->transfer.text, "raise raft.election_timeout");
+    expect_leases(&s);
+    run_sql(&s, 0, "SET CLUSTER SETTING raft.election_timeout = '3s'", "");
+    world_run_for(s.stage->world, 10 * WORLD_SECOND);
+    transfer(s.stage);
+    expect_leases(&s);
+    EXPECT_OK(s.stage->transfer.code);
+    EXPECT(leader(s.stage->world) == s.stage->nodes[1]);
+    close_sessions(&s);
+    if (MEMBER_CAN_WEAKEN != 0) {
+        lock_on_very_slow_disks(&s);
+        s.stage->nodes[0]->member->handover.weaken = HANDOVER_WEAKEN_REFUSAL;
+        transfer(s.stage);
+        world_run_for(s.stage->world, 10 * WORLD_SECOND);
+        EXPECT_UINT(member_lock_stats(s.stage->nodes[2]->member).client.leases_lost, 1);
+        close_sessions(&s);
+    }
+}
+
+TEST(transfers, a_lease_lasts_as_long_as_a_handover)
+{
+    struct sessions s;
+    open_sessions(&s, 0);
+    lock_on_each_node(&s);
+    const struct member *holder = s.stage->nodes[1]->member;
+    pause_node(s.stage->nodes[0], true);
+    pause_node(s.stage->nodes[2], true);
+    world_run_for(s.stage->world, 2700 * WORLD_MS);
+    EXPECT(member_lock_stats(holder).client.lease != 0);
+    world_run_for(s.stage->world, 400 * WORLD_MS);
+    EXPECT_UINT(member_lock_stats(holder).client.lease, 0);
     close_sessions(&s);
 }

@@ -19,7 +19,7 @@ static uint64_t earliest(uint64_t a, uint64_t b)
     return a < b ? a : b;
 }
 
-static uint64_t length_ms(const struct member *m)
+uint64_t member_handover_length_ms(const struct member *m)
 {
     uint64_t ms = (uint64_t)HANDOVER_ELECTIONS * m->settings.election_ms;
     return ms > HANDOVER_MS_MIN ? ms : HANDOVER_MS_MIN;
@@ -32,7 +32,7 @@ static bool is_running(const struct member *m)
 
 static void extend(struct member *m)
 {
-    m->handover.until_ms = m->now_ms + length_ms(m);
+    m->handover.until_ms = m->now_ms + member_handover_length_ms(m);
 }
 
 /* Whether a request that is made now reaches a leader, as far as this node knows. */
@@ -91,8 +91,9 @@ bool member_handover_awaits(const struct member *m, uint64_t peer_id)
     const struct member_handover *h = &m->handover;
     const struct peer *p = member_peer_find(m, peer_id);
     /* A command that is passed on at the end of the handover still has to commit. */
-    return is_running(m) || (h->until_ms != 0 && m->now_ms < h->until_ms + length_ms(m) &&
-                             p != NULL && member_peer_is_lively(m, p));
+    return is_running(m) ||
+           (h->until_ms != 0 && m->now_ms < h->until_ms + member_handover_length_ms(m) &&
+            p != NULL && member_peer_is_lively(m, p));
 }
 
 /* --- commands --- */
@@ -107,7 +108,7 @@ static uint64_t held_until_ms(const struct member *m, const struct held_commands
     }
     if (is_running(m)) {
         if (!has_leader(m) || replica_status(m->replica).transferee != 0) {
-            return earliest(h->until_ms, since_ms + length_ms(m));
+            return earliest(h->until_ms, since_ms + member_handover_length_ms(m));
         }
         /* A command must not overtake those that the former leader passes on. */
         const struct member_request *oldest = m->forwarder.commands.first;

@@ -23,6 +23,7 @@ enum handover_weaken {
     HANDOVER_WEAKEN_RELAYS = 1U << 0,   /* X1: a former leader passes commands on at any time */
     HANDOVER_WEAKEN_OUTCOMES = 1U << 1, /* X2: the result of any entry at that index counts */
     HANDOVER_WEAKEN_LEASES = 1U << 2,   /* L1: a new leader ignores the leases of absent nodes */
+    HANDOVER_WEAKEN_REFUSAL = 1U << 3,  /* X4: a transfer begins however slow the disks are */
 };
 
 struct held_commands {
@@ -57,6 +58,7 @@ static inline bool handover_is_weakened(const struct member_handover *h, enum ha
     return MEMBER_CAN_WEAKEN != 0 && (h->weaken & (unsigned)rule) != 0;
 }
 
+uint64_t member_handover_length_ms(const struct member *m);
 /* This node leads, and is about to give the leadership away. */
 void member_handover_begin(struct member *m);
 /* Follows each change of role. 'leader' is 0 if none is known. */

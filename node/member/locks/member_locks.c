@@ -62,16 +62,15 @@ static void lease_changed(void *context, uint64_t lease, const char *why)
     }
 }
 
-/* Returns the lease timeout of a node. A sole voter's own lease never expires (0), because no other
- * node can take over, however long it pauses. */
+/* Returns the lease timeout of a node, which covers a handover. A sole voter's own lease never
+ * expires (0), because no other node can take over, however long it pauses. */
 static uint64_t lease_timeout_ms(void *context, uint64_t node)
 {
     const struct member *m = context;
     if (node == own_id(m) && configuration_voters(&m->configuration) <= 1) {
         return 0;
     }
-    uint64_t ms = (uint64_t)MEMBER_LEASE_ELECTIONS * m->settings.election_ms;
-    return ms > MEMBER_LEASE_MS_MIN ? ms : MEMBER_LEASE_MS_MIN;
+    return member_handover_length_ms(m);
 }
 
 static void announce(void *context, uint64_t node, uint64_t index)

@@ -16,9 +16,6 @@
 #include "locks/lock_server.h"
 #include "node/member/member_request.h"
 
-/* How long a node keeps its lease without a reply from the leader: this many election timeouts,
- * with a minimum. */
-enum { MEMBER_LEASE_ELECTIONS = 4, MEMBER_LEASE_MS_MIN = 2000 };
 /* How many election timeouts a new leader waits for a node to claim its locks. */
 enum { MEMBER_CLAIM_ELECTIONS = 2 };
 

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reports who leads, and transfers leadership.
  *
- * The replica tries one successor for two election timeouts and accepts no
+ * The replica tries one successor for at least two election timeouts and accepts no
  * entries meanwhile, so the successor must be chosen with care. */
 #include "node/member/membership/member_leadership.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "node/member/member_access.h"
@@ -99,6 +100,65 @@ static const char *find_trouble(const struct member *m, uint64_t id)
                : member_peer_store_trouble(m, id);
 }
 
+/* A lease lasts as long as a handover. It must outlast the voters' two syncs, that of the new
+ * leader's first entry, and those that are queued before them. */
+static uint64_t sync_ms_max(const struct member *m)
+{
+    enum { SYNCS = 6 };
+    return member_handover_length_ms(m) / SYNCS;
+}
+
+/* Returns how long one sync takes in the election of 'id', which needs that node and a majority.
+ * This node counts as fast, so that a slow leader can always leave. */
+static uint64_t election_sync_ms(const struct member *m, uint64_t id)
+{
+    uint64_t own_ms = replica_peer_store_ms(m->replica, id);
+    uint64_t slow_ms = 0;
+    size_t slow_count = 0;
+    for (size_t i = 0; i < m->configuration.count; i++) {
+        const struct server *s = &m->configuration.servers[i];
+        uint64_t ms = s->role == SERVER_VOTER ? replica_peer_store_ms(m->replica, s->id) : 0;
+        slow_count += ms > sync_ms_max(m) ? 1 : 0;
+        slow_ms = ms > slow_ms ? ms : slow_ms;
+    }
+    return 2 * slow_count >= configuration_voters(&m->configuration) ? slow_ms : own_ms;
+}
+
+static bool is_any_voter_checkpointing(const struct member *m)
+{
+    bool any = member_checkpoint_is_running(m);
+    for (size_t i = 0; i < m->peers.count && !any; i++) {
+        const struct peer *p = &m->peers.items[i];
+        any = configuration_is_voter(&m->configuration, p->id) && member_peer_is_lively(m, p) &&
+              p->checkpoint_index < member_control(m)->checkpoint_index;
+    }
+    return any;
+}
+
+/* Rule X4. A vote would wait behind a step of a checkpoint, which takes several syncs. */
+static enum err_code check_leases(const struct member *m, uint64_t id, struct err *e)
+{
+    enum { CHECKPOINT_SYNCS = 5 };
+    if (id == 0 || member_lock_stats(m).table.held_count == 0 ||
+        handover_is_weakened(&m->handover, HANDOVER_WEAKEN_REFUSAL)) {
+        return ERR_OK;
+    }
+    uint64_t ms = election_sync_ms(m, id);
+    if (CHECKPOINT_SYNCS * ms > sync_ms_max(m) && is_any_voter_checkpointing(m)) {
+        return err_set(e, ERR_UNAVAILABLE,
+                       "a transfer would end the locks of open sessions, because a checkpoint "
+                       "occupies the slow disks; retry after it, or raise raft.election_timeout");
+    }
+    if (ms > sync_ms_max(m)) {
+        return err_set(e, ERR_STATE,
+                       "a transfer would end the locks of open sessions, because the other voters "
+                       "take %" PRIu64 " ms to store a write; raise raft.election_timeout above "
+                       "that, or check their disks",
+                       ms);
+    }
+    return ERR_OK;
+}
+
 void member_transfer(struct member *m, const char *name, struct member_request *r)
 {
     member_start_request(m, r);
@@ -123,14 +183,15 @@ void member_transfer(struct member *m, const char *name, struct member_request *
         member_reply_error(r, ERR_STATE, "'%s' leads already", name);
     } else if (trouble != NULL) {
         member_reply_error(r, ERR_STATE, "'%s' lags, so choose another node: %s", name, trouble);
-    } else if (member_leadership_transfer_to(m, id, &e) != ERR_OK) {
+    } else if (check_leases(m, id, &e) != ERR_OK ||
+               member_leadership_transfer_to(m, id, &e) != ERR_OK) {
         member_reply_error(r, e.code, "%s", e.text);
     } else {
         request_list_push(&m->leadership.transfers, r);
     }
 }
 
-/* The request needs no timeout of its own. The replica gives up a transfer after two election
+/* The request needs no timeout of its own. The replica gives up a transfer after a few election
  * timeouts, and a follower that hears of no leader becomes a candidate. */
 void member_leadership_settle(struct member *m)
 {
