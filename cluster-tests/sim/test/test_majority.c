@@ -69,22 +69,3 @@ TEST(majority, what_no_majority_confirms_is_answered)
     EXPECT_ERR(read.code, ERR_UNAVAILABLE);
     world_destroy(w);
 }
-
-/* Of the two that would be left, one is down. */
-TEST(majority, a_removal_that_would_leave_none_says_so)
-{
-    struct world *w = open_world();
-    struct ask a;
-    struct node *others[2] = {NULL, NULL};
-    for (size_t i = 0, count = 0; i < 3; i++) {
-        if (&w->nodes[i] != leader_of(w)) {
-            others[count++] = &w->nodes[i];
-        }
-    }
-    node_crash(others[0], false);
-    change(w, MEMBER_REMOVE, others[1], &a);
-    world_run_for(w, (LIMIT_S + 1) * WORLD_SECOND);
-    EXPECT_ERR(a.code, ERR_DEADLINE);
-    EXPECT_CONTAINS(a.text, "no majority of the voters responds");
-    world_destroy(w);
-}

@@ -2,6 +2,7 @@
 /* A removed node that keeps running stays out until its connection to the leader breaks. */
 #include "node/member/member_peer.h"
 #include "sim/test/change_case.h"
+#include "sim/test/scene_case.h"
 
 struct removal {
     struct world *world;
@@ -78,4 +79,45 @@ TEST(removal, a_removed_node_rejoins_only_when_its_connection_to_the_leader_brea
     fake_net_reset(w->net, r.removed, r.leader, w->now_us);
     EXPECT(!keeps_its_id(&r));
     world_destroy(w);
+}
+
+/* Asks to remove a healthy follower while the other one is killed or paused. */
+static void remove_beside_an_absent_voter(bool is_killed, uint64_t answer_ms)
+{
+    struct world *w = world_create(&(struct world_options){.seed = 1, .calm = true});
+    world_run_for(w, 4 * WORLD_SECOND);
+    struct node *healthy = &w->nodes[(leader_of(w)->number + 1) % 3];
+    struct node *absent = &w->nodes[(leader_of(w)->number + 2) % 3];
+    if (is_killed) {
+        node_crash(absent, false);
+    } else {
+        pause_node(absent, true);
+    }
+    world_run_for(w, 20 * WORLD_MS);
+    struct ask a;
+    change(w, MEMBER_REMOVE, healthy, &a);
+    world_run_for(w, answer_ms * WORLD_MS);
+    REQUIRE(a.done);
+    EXPECT_ERR(a.code, ERR_STATE);
+    char down[32];
+    (void)snprintf(down, sizeof down, "down: %s;", absent->name);
+    EXPECT_CONTAINS(a.text, down);
+    if (is_killed) {
+        node_start(absent);
+    } else {
+        pause_node(absent, false);
+    }
+    world_run_for(w, 10 * WORLD_SECOND);
+    EXPECT_UINT(member_configuration(member_that_leads(w))->count, 3);
+    world_destroy(w);
+}
+
+TEST(removal, a_removal_that_would_cost_the_majority_fails_at_once_and_for_good)
+{
+    remove_beside_an_absent_voter(true, 0);
+}
+
+TEST(removal, a_removal_beside_a_voter_that_has_just_frozen_fails_soon_and_for_good)
+{
+    remove_beside_an_absent_voter(false, 2100);
 }

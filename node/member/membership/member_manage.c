@@ -117,6 +117,44 @@ const char *member_manage_why_not_add(const struct member *m, const struct manag
     return NULL;
 }
 
+/* A frozen node keeps its connections, but answers no heartbeat. */
+static bool is_down(const struct member *m, uint64_t id)
+{
+    uint64_t match = 0;
+    uint64_t silent_ms = m->now_ms - m->leadership.role_ms;
+    (void)replica_peer(m->replica, id, &match, &silent_ms);
+    return !member_manage_is_here(m, id) || silent_ms > 2 * (uint64_t)m->settings.election_ms;
+}
+
+enum err_code member_manage_check_removal(const struct member *m, uint64_t id, struct err *e)
+{
+    struct buf down = {0};
+    size_t count = 0;
+    size_t up_count = 0;
+    for (size_t i = 0; i < m->committed.count; i++) {
+        const struct server *s = &m->committed.servers[i];
+        if (s->role != SERVER_VOTER || s->id == id) {
+            continue;
+        }
+        count++;
+        if (is_down(m, s->id)) {
+            buf_printf(&down, "%s%.*s", down.size > 0 ? ", " : "", (int)strcspn(s->address, "@"),
+                       s->address);
+        } else {
+            up_count++;
+        }
+    }
+    enum err_code code = ERR_OK;
+    if (up_count <= count / 2) {
+        code = err_set(e, ERR_STATE,
+                       "the removal would leave %zu of %zu voters running, which is no majority; "
+                       "down: %.*s; start or remove those first",
+                       up_count, count, (int)down.size, (const char *)down.data);
+    }
+    buf_deinit(&down);
+    return code;
+}
+
 /* --- the steps of a membership change --- */
 
 void member_manage_end(struct member *m, enum err_code code, const char *text)
@@ -584,6 +622,13 @@ void member_manage_failed(struct member *m, const char *reason)
         log_warn(m->log, "node", "membership-waits", "id=%016" PRIx64 " reason=\"%s\" name=%s",
                  g->id, reason, member_name_of(m, g->id).text);
         (void)snprintf(g->problem, sizeof g->problem, "%s", reason);
+    }
+    /* An operator's removal must not happen long after its command has failed. The replica has just
+     * given the step up, so none is under way. */
+    struct err e = {0};
+    if (g != NULL && g->request != NULL && g->change == MEMBER_REMOVE && member_is_leader(m) &&
+        (member_manage_check_removal(m, g->id, &e) != ERR_OK || g->waiting.first == NULL)) {
+        member_manage_end(m, ERR_STATE, e.text);
     }
 }
 

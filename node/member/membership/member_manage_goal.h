@@ -33,6 +33,9 @@ void member_manage_end(struct member *m, enum err_code code, const char *text);
 const char *member_manage_why_not_add(const struct member *m, const struct manage *g);
 /* Whether 'id' is this node or a connected peer. */
 bool member_manage_is_here(const struct member *m, uint64_t id);
+/* Fails with ERR_STATE and the names of the voters that are down, if the others are no majority
+ * without the member 'id'. */
+enum err_code member_manage_check_removal(const struct member *m, uint64_t id, struct err *e);
 /* The cluster has the maximum number of voters. */
 bool member_manage_is_full(const struct member *m);
 /* Both nodes were running at the same time within the last hour. */

@@ -90,7 +90,7 @@ static enum err_code goal_remove(const struct member *m, const struct member_cha
     if (g->id == member_hard(m)->directory_id) {
         return err_set(e, ERR_STATE, "'%s' is the leader; transfer leadership first", c->name);
     }
-    return ERR_OK;
+    return member_manage_check_removal(m, g->id, e);
 }
 
 /* Plans replacing the oldest voter of that name with the newest node of that name. The new node may
