@@ -37,6 +37,7 @@ cluster_c_test(cluster-tests.refuse operations/refuse.c BUSY)
 cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_CODE
     ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
+cluster_python_test(corrupt_reads operations/corrupt_reads.py BUSY SKIP_CODE)
 cluster_python_test(descriptors operations/descriptors.py)
 cluster_python_test(durable_start operations/durable_start.py)
 cluster_python_test(option_sources operations/option_sources.py)

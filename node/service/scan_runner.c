@@ -115,9 +115,7 @@ static void fail_with_error(struct scan_task *t)
          * same one. */
         if (member_has_others(m) && !t->has_cold_damage) {
             code = ERR_UNAVAILABLE;
-            (void)err_wrap(
-                &t->err,
-                "a corrupt part is being repaired from a replica; use another node or retry");
+            (void)err_wrap(&t->err, DAMAGE_RETRY_ADVICE);
         }
     }
     call_fail(&t->call, code, t->err.text, NULL);

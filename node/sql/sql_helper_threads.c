@@ -23,6 +23,7 @@ struct sql_round {
     size_t count;
     const char *statement; /* the kind of statement, for the crash log */
     struct cold_wait wait; /* the statement thread's policy for waiting on the object store */
+    struct damage_watch *watch;
     id_t statement_thread;
     atomic_size_t next; /* the first job that nobody has taken */
 
@@ -119,7 +120,9 @@ static void help(struct sql_helper *h)
 
     fatal_signal_set_statement(r->statement);
     struct cold_wait before = cold_wait_set(r->wait);
+    (void)damage_watch_set(r->watch);
     work(r);
+    (void)damage_watch_set(NULL);
     (void)cold_wait_set(before);
     fatal_signal_set_statement(NULL);
 
@@ -257,6 +260,7 @@ static void run(void *threads, size_t count, void (*job)(void *argument, size_t 
                           .count = count,
                           .statement = fatal_signal_statement(),
                           .wait = cold_wait_get(),
+                          .watch = damage_watch_get(),
                           .statement_thread = (id_t)gettid(),
                           .next = 1};
     open_round(threads, &r);

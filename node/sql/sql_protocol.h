@@ -28,7 +28,8 @@ struct sql_ending {
 struct sql_protocol_counters {
     atomic_uint_least64_t statements;
     atomic_uint_least64_t errors;
-    atomic_bool damage_seen; /* a statement could not read a part */
+    atomic_bool damage_seen;  /* a statement could not read a part */
+    atomic_bool has_replicas; /* member_has_others(), for the sessions' threads */
 };
 
 void sql_protocol_count_error(struct sql_protocol_counters *counters, const char *state);

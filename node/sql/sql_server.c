@@ -17,6 +17,7 @@
 #include "sql/core/sql_activity_wire.h"
 #include "sql/session/sql_row_ids.h"
 #include "tsdb/access/access_limits.h"
+#include "tsdb/cold/cold_wait.h"
 
 enum {
     SWEEP_MS = 50,
@@ -175,6 +176,9 @@ static void serve_connection(void *argument)
 {
     struct connection *c = argument;
     struct sql_server *s = c->server;
+    struct damage_watch watch = {.has_replicas = &s->counters.has_replicas,
+                                 .wants_repair = &s->counters.damage_seen};
+    (void)damage_watch_set(&watch);
     c->thread_id = gettid();
     if (c->task != NULL) {
         c->task->options.run(c->task);
@@ -182,6 +186,7 @@ static void serve_connection(void *argument)
         c->continues = sql_protocol_run(c->protocol);
     }
     c->thread_id = 0;
+    (void)damage_watch_set(NULL);
     pthread_mutex_lock(&s->mutex);
     c->next = s->returned;
     s->returned = c;
@@ -214,6 +219,8 @@ static void remove_connection(struct connection *c)
 
 static void start_thread(struct connection *c)
 {
+    const struct member *m = c->server->gateway.member;
+    c->server->counters.has_replicas = m != NULL && member_has_others(m);
     c->demoted = false;
     c->thread = sql_threads_run(&c->server->threads, c);
     if (c->thread == NULL) {

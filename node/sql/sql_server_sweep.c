@@ -146,6 +146,7 @@ static bool watch_member(struct sql_server *s, struct member *m)
         sql_gateway_close(&s->gateway);
         return false;
     }
+    s->counters.has_replicas = member_has_others(m);
     if (atomic_exchange(&s->counters.damage_seen, false)) {
         member_damage_seen(m);
     }

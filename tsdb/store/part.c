@@ -14,6 +14,7 @@
 #include "base/mem.h"
 #include "io/content_hash.h"
 #include "tsdb/cold/cold_layout.h"
+#include "tsdb/cold/cold_wait.h"
 #include "tsdb/store/key_cache.h"
 
 /* The minimum read from a block. One call then gets its head, or the whole block if it has few
@@ -359,6 +360,9 @@ bool part_is_damaged(const struct part *p)
 void part_set_damaged(struct part *p)
 {
     atomic_store_explicit(&p->damaged, !p->is_cold, memory_order_release);
+    if (!p->is_cold) {
+        damage_watch_note();
+    }
 }
 
 bool part_is_scrubbed(const struct part *p)
@@ -465,7 +469,13 @@ static bool has_indexes(const struct part *p, struct content *c)
 const struct part_indexes *part_indexes(const struct part *p)
 {
     struct content *c = content_of(p);
-    return has_indexes(p, c) ? &c->indexes : NULL;
+    if (has_indexes(p, c)) {
+        return &c->indexes;
+    }
+    if (!p->is_cold) {
+        damage_watch_note();
+    }
+    return NULL;
 }
 
 /* --- blocks --- */

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "tsdb/cold/cold_wait.h"
 
 struct sql_cleanup {
     struct sql_cleanup *next;
@@ -133,6 +134,9 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
     }
     if (e->code == ERR_FENCED && is_telegraf(c->settings)) {
         return sql_fail_as(c, SQLSTATE_CANNOT_CONNECT_NOW, e);
+    }
+    if ((e->code == ERR_CORRUPT || e->code == ERR_IO) && damage_watch_asks_for_repair()) {
+        return sql_fail(c, SQLSTATE_CANNOT_CONNECT_NOW, DAMAGE_RETRY_ADVICE ": %s", e->text);
     }
     return sql_fail_as(c, states[e->code] != NULL ? states[e->code] : SQLSTATE_INTERNAL_ERROR, e);
 }

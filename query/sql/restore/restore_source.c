@@ -8,6 +8,7 @@
 #include "sql/restore/sql_backups.h"
 #include "sql/transfer/transfer.h"
 #include "tsdb/catalog/hidden_database.h"
+#include "tsdb/cold/cold_wait.h"
 
 static uint64_t base_id_of(const struct table *t)
 {
@@ -100,6 +101,7 @@ bool restore_source_open(struct restorer *r, uint64_t index, struct restore_sour
     struct tsdb_excerpt files = {0};
     struct err e;
     *s = (struct restore_source){.restorer = r, .index = index};
+    damage_watch_suspend();
     if (!(index == 0 ? open_backup(s, &files) : open_checkpoint(s, &files))) {
         return false;
     }

@@ -194,6 +194,9 @@ static bool is_interrupted(void *session)
  * NULL when the request ends. */
 static void watch_cold_reads(struct sql_session *s)
 {
+    if (s != NULL) {
+        damage_watch_clear();
+    }
     (void)cold_wait_set(
         (struct cold_wait){cold_wait_is_forbidden(), s != NULL ? is_interrupted : NULL, s});
 }
