@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* NOLINTNEXTLINE(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): sched_getaffinity() */
+#define _GNU_SOURCE
 #include "node/host/host_limits.h"
 
 #include <inttypes.h>
+#include <sched.h>
 #include <sys/resource.h>
-#include <uv.h>
+#include <unistd.h>
 
 #include "base/check.h"
 #include "base/limits.h"
@@ -16,9 +19,19 @@ enum {
     LISTENER_SHARE = 6,
 };
 
+/* libuv 1.49 and 1.50 would scale this by the cgroup's CPU weight, which limits nothing. */
+static size_t count_allowed_cores(void)
+{
+    cpu_set_t allowed; /* too small on a machine with more than 1,024 cores */
+    long count = sched_getaffinity(0, sizeof allowed, &allowed) == 0
+                     ? CPU_COUNT(&allowed)
+                     : sysconf(_SC_NPROCESSORS_ONLN);
+    return count > 0 ? (size_t)count : 1;
+}
+
 size_t host_limits_core_count(struct io *io)
 {
-    size_t count = uv_available_parallelism();
+    size_t count = count_allowed_cores();
     uint64_t quota = process_cpu_quota(io);
     return quota > 0 && quota < count ? (size_t)quota : count;
 }

@@ -7,7 +7,7 @@
 #include "io/io.h"
 
 /* The cores that the process may run on, but no more than its cgroup's CPU quota can keep busy. At
- * least 1. libuv itself reads the quota only since version 1.49. */
+ * least 1. */
 size_t host_limits_core_count(struct io *io);
 
 /* The default memory budget in bytes: what the process may use, but at most 'percent' of the

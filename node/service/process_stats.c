@@ -98,6 +98,7 @@ struct cgroup_limit {
     const char *root, *name;
     /* For a CPU quota, the file that ends with its period. The limit is their quotient. */
     const char *period_name;
+    const char *key; /* the text before the limit, in a file of several lines; NULL: none */
 };
 
 /* Returns the limit of the one cgroup at 'path', or 0 if it has none. */
@@ -107,7 +108,9 @@ static uint64_t read_limit(struct io *io, const struct cgroup_limit *kind, const
     char file[IO_PATH_MAX];
     (void)snprintf(file, sizeof file, "%s%s/%s", kind->root, path, kind->name);
     /* "max" and "-1" mean no limit. */
-    long long number = strtoll(read_text(io, file, &text), NULL, 10);
+    const char *key = kind->key != NULL ? kind->key : "";
+    const char *found = strstr(read_text(io, file, &text), key);
+    long long number = found != NULL ? strtoll(found + strlen(key), NULL, 10) : 0;
     uint64_t limit = number > 0 ? (uint64_t)number : 0;
     if (limit > 0 && kind->period_name != NULL) {
         (void)snprintf(file, sizeof file, "%s%s/%s", kind->root, path, kind->period_name);
@@ -149,10 +152,10 @@ static uint64_t least_limit(struct io *io, const struct cgroup_limit *kinds, siz
 uint64_t process_cpu_quota(struct io *io)
 {
     static const struct cgroup_limit kinds[] = {
-        {"0::/", "/sys/fs/cgroup", "cpu.max", "cpu.max"},
-        {":cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
-        {":cpu,cpuacct:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
-        {":cpuacct,cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us"},
+        {"0::/", "/sys/fs/cgroup", "cpu.max", "cpu.max", NULL},
+        {":cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us", NULL},
+        {":cpu,cpuacct:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us", NULL},
+        {":cpuacct,cpu:/", "/sys/fs/cgroup/cpu", "cpu.cfs_quota_us", "cpu.cfs_period_us", NULL},
     };
     uint64_t quota = least_limit(io, kinds, sizeof kinds / sizeof kinds[0]);
     return quota == UINT64_MAX ? 0 : quota;
@@ -196,9 +199,11 @@ uint64_t process_machine_memory_size(struct io *io)
 uint64_t process_memory_size(struct io *io)
 {
     static const struct cgroup_limit kinds[] = {
-        {"0::/", "/sys/fs/cgroup", "memory.max", NULL},
-        {"0::/", "/sys/fs/cgroup", "memory.high", NULL},
-        {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", NULL},
+        {"0::/", "/sys/fs/cgroup", "memory.max", NULL, NULL},
+        {"0::/", "/sys/fs/cgroup", "memory.high", NULL, NULL},
+        {":memory:/", "/sys/fs/cgroup/memory", "memory.limit_in_bytes", NULL, NULL},
+        /* A container sees the limits of its ancestors only here. */
+        {":memory:/", "/sys/fs/cgroup/memory", "memory.stat", NULL, "hierarchical_memory_limit "},
     };
     uint64_t size = process_machine_memory_size(io);
     uint64_t limit = least_limit(io, kinds, sizeof kinds / sizeof kinds[0]);

@@ -1,12 +1,30 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "node/host/host_limits.h"
 
-#include <uv.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "base/limits.h"
+#include "io/io_posix.h"
 #include "node/service/process_stats.h"
 #include "node/test/proc_files.h"
 #include "testkit/test.h"
+
+/* Counts the bits of the mask "Cpus_allowed", which no cgroup's weight changes. */
+static uint64_t count_cores_in_status(void)
+{
+    static const char name[] = "Cpus_allowed:\t";
+    struct buf text = {0};
+    uint64_t count = 0;
+    EXPECT_OK(io_read_file(io_posix(), "/proc/self/status", LIMIT_MIB, &text, NULL));
+    buf_put_u8(&text, 0);
+    char *at = strstr((char *)text.data, name);
+    for (at = at != NULL ? at + sizeof name - 2 : NULL; at != NULL && *at != '\n';) {
+        count += (uint64_t)__builtin_popcountl(strtoul(at + 1, &at, 16));
+    }
+    buf_deinit(&text);
+    return count;
+}
 
 TEST(host_limits, cores_follow_the_lowest_cpu_quota)
 {
@@ -34,7 +52,7 @@ TEST(host_limits, cores_follow_the_lowest_cpu_quota)
         proc_files_put(d, "/sys/fs/cgroup/cpu/a/cpu.cfs_period_us", "50000\n");
         proc_files_put(d, cases[i].file, cases[i].quota);
         test_context("case %zu", i);
-        uint64_t all = uv_available_parallelism();
+        uint64_t all = count_cores_in_status();
         uint64_t quota = cases[i].cores;
         EXPECT_UINT(process_cpu_quota(fake_disk_io(d)), quota);
         EXPECT_UINT(host_limits_core_count(fake_disk_io(d)),

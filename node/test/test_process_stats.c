@@ -79,6 +79,11 @@ TEST(process_stats, memory_is_the_least_that_the_machine_or_a_cgroup_gives)
          "3000000\n", 3000000},
         {"4:memory:/a\n", "/sys/fs/cgroup/memory/a/memory.limit_in_bytes", "9223372036854771712\n",
          4096000},
+        {"4:memory:/ecs/task/container\n", "/sys/fs/cgroup/memory/memory.stat",
+         "cache 7\nhierarchical_memory_limit 1048576\nhierarchical_memsw_limit 9\n", 1048576},
+        {"4:memory:/a\n", "/sys/fs/cgroup/memory/a/memory.stat",
+         "cache 7\nhierarchical_memory_limit 9223372036854771712\n", 4096000},
+        {"4:memory:/a\n", "/sys/fs/cgroup/memory/a/memory.stat", "7\ncache 7\n", 4096000},
     };
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         struct fake_disk *d = fake_disk_create(1);
