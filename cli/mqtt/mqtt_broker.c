@@ -5,12 +5,16 @@
 
 #include <dlfcn.h>
 #include <mosquitto.h>
-#include <mqtt_protocol.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+/* From Mosquitto 2.1 on, mosquitto.h includes these names, and their old header warns. */
+#ifndef MQTT_PROTOCOL_H
+#include <mqtt_protocol.h>
+#endif
 
 #include "base/check.h"
 #include "base/mem.h"
