@@ -119,7 +119,7 @@ PARTS = [
          build_with_releases("dev"), [
              tests(5, 2, ctest("dev", "-R 'cluster.memory_budget|sim.damage_dense'", FULL)),
              Sample(2, 65, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
-             Sample(7, 2, "sampled tests", ctest(
+             Sample(5, 2, "sampled tests", ctest(
                  "dev", f"-L 'cluster|slow' -LE nightly -E '{DETACHED}|{SEEDED}'", FULL), 4),
              compare(3, "dev", {("Random", ""): 204, ("Scans", ""): 204, ("Joins", ""): 1008,
                                 **{(name, ""): 504 for name in JOINS[1:]}}),
