@@ -159,6 +159,25 @@ class OneCluster(unittest.TestCase):
         c.start(0)
         self.expect_refusal(0, "another copy of the directory may have later writes")
 
+    def test_a_copy_of_a_running_member_does_not_evict_it(self):
+        c = self.c
+        c.start_all()
+        c.write_lines("d", "m v=1 1")
+        c.stop(1, signal.SIGKILL)
+        c.stop(2, signal.SIGTERM)
+        shutil.rmtree(c.data(1))
+        shutil.copytree(c.data(2), c.data(1))
+        c.start(2)
+        c.await_service(2)
+        c.stop(0, signal.SIGKILL)
+        c.start(1)
+        c.await_message(1, f"is a copy of that of the member at {c.peers[2]}")
+        c.start(0)
+        c.await_service(0)
+        c.write_lines("d", "m v=1 2", 2)
+        self.assertEqual(c.rows(0), "2")
+        self.assertEqual([list(pathlib.Path(c.data(i)).glob("lost/*")) for i in (1, 2)], [[], []])
+
     def test_a_used_directory_does_not_disturb_the_node_that_it_should_join(self):
         c = self.c
         self.fill_alone(1, 1)

@@ -279,7 +279,7 @@ class Mistakes(Case):
                                "--lost=n2,n3", "--timeout=6s"], capture_output=True, text=True)
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertRegex(done.stderr, "is running|runs twice")
-        self.assertTrue(any(c.log_lines(i, 0, "hello-refused.*older image") for i in (1, 2)))
+        self.assertTrue(c.log_lines(0, 0, "hello-refused.*says it has the same"))
         for i in SITE_A:
             self.insert("still", i)
             self.assertEqual(list(pathlib.Path(c.data(i)).glob("lost/*")), [])

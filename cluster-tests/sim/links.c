@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/check.h"
+#include "node/member/membership/member_copy.h"
 #include "sim/disaster.h"
 #include "sim/world.h"
 
@@ -272,7 +273,11 @@ void links_take_event(struct node *n, const struct fake_net_event *event)
     switch (event->kind) {
     case FAKE_NET_UP:
         *l = (struct link){.up = true, .retry_us = n->world->now_us + HELLO_US};
-        send_hello(n, event->peer, 0);
+        if (member_copy_is_hidden(n->member) && !n->dial[event->peer]) {
+            close_link(n, event->peer); /* a real node sends its hello only if it accepts */
+        } else {
+            send_hello(n, event->peer, 0);
+        }
         break;
     case FAKE_NET_MESSAGE:
         take_frame(n, event->peer, event->data);

@@ -238,7 +238,7 @@ struct arguments {
     unsigned weaken_tier;
     unsigned weaken_health;
     unsigned weaken_succession;
-    unsigned weaken_alone;
+    unsigned weaken_history;
     bool recovery;
     bool is_operated;
     bool sick;
@@ -261,8 +261,8 @@ static bool weaken(struct arguments *a, const char *name)
     unsigned of_tier = tiering_weaken_named(name);
     unsigned of_health = sickness_weaken_named(name);
     unsigned of_succession = disaster_weaken_named(name);
-    unsigned of_alone = operator_weaken_named(name);
-    a->weaken_alone |= of_alone;
+    unsigned of_history = operator_weaken_named(name);
+    a->weaken_history |= of_history;
     a->weaken_succession |= of_succession;
     a->weaken_health |= of_health;
     a->weaken_tier |= of_tier;
@@ -270,7 +270,7 @@ static bool weaken(struct arguments *a, const char *name)
     a->weaken_state |= of_state;
     a->weaken_sql |= of_sql;
     return MEMBER_CAN_WEAKEN != 0 &&
-           (of_member | of_state | of_sql | of_tier | of_health | of_succession | of_alone) != 0;
+           (of_member | of_state | of_sql | of_tier | of_health | of_succession | of_history) != 0;
 }
 
 static bool set_flag(struct arguments *a, const char *name)
@@ -422,7 +422,7 @@ static int play_operators(const struct arguments *a)
     uint64_t run = 0;
     for (uint64_t seed = a->first + a->share; seed < a->first + a->seeds; seed += a->shares) {
         struct world_options options = options_of(a, seed);
-        options.weaken_alone = a->weaken_alone;
+        options.weaken_history = a->weaken_history;
         operator_play(&options, &counts);
         run++;
     }

@@ -158,6 +158,7 @@ static void open_member(struct node *n)
         .peers = peers,
         .peer_count = peer_count,
         .listens_first = world_is_scripted(w),
+        .may_be_dialed = w->is_operated,
         .wal_level = peer_count <= 1 && w->seed % 4 < 2 ? WAL_LEVEL_SYNC : WAL_LEVEL_BYRL,
         .log_keep = w->log_keep,
         .part_size = w->part_size,
@@ -169,6 +170,7 @@ static void open_member(struct node *n)
         /* With tiering the simulated wall clock runs fast, so clock jump detection is disabled. */
         .weaken = w->weaken | (w->tiering != NULL ? (unsigned)WEAKEN_CLOCK : 0),
         .weaken_state = w->weaken_state,
+        .weaken_history = w->weaken_history,
         /* Release 0.5.0 and older ones report no health, and exit when their disk stalls. */
         .weaken_health = w->weaken_health | (n->old_program ? (unsigned)HEALTH_WEAKEN_REPORTS : 0),
         .disk_timeout_ms = n->old_program ? MEMBER_DISK_STALL_MS : 0,
@@ -178,7 +180,6 @@ static void open_member(struct node *n)
     };
     tiering_node_starting(n, &options);
     n->member = member_open(&options, now_ms(n));
-    n->member->alone.weaken = w->weaken_alone;
 }
 
 /* Truncates the log at its first hole instead of repairing it, which deliberately breaks

@@ -19,9 +19,9 @@ enum {
 unsigned operator_weaken_named(const char *name)
 {
     static const struct world_rule rules[] = {
-        {"peer-majority", ALONE_WEAKEN_MAJORITY},
-        {"disputes", ALONE_WEAKEN_DISPUTES},
-        {"askers", ALONE_WEAKEN_ASKERS},
+        {"peer-majority", HISTORY_WEAKEN_MAJORITY}, {"disputes", HISTORY_WEAKEN_DISPUTES},
+        {"askers", HISTORY_WEAKEN_ASKERS},          {"listens", HISTORY_WEAKEN_LISTENS},
+        {"copy-asks", HISTORY_WEAKEN_COPY_ASKS},
     };
     return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }
@@ -190,11 +190,8 @@ static void empty_one(struct site *s)
     if (site_one_in(s, 2)) {
         /* Without --peers it cannot ask, and learns of the cluster when a member dials it. */
         machine_give(m, site_empty_disk(s));
-        m->is_hidden = true;
         machine_start(m, NO_PEERS);
-        site_run(s, DIALED_MS, DIALED_MS);
-        m->is_hidden = false;
-        site_run(s, 1000, 2 * DIALED_MS);
+        site_run(s, 1000, 3 * DIALED_MS);
     }
     replace_disk(m);
 }
@@ -222,8 +219,34 @@ static void start_copy_from_growth(struct site *s)
         start_all(s);
         site_run_with_faults(s);
     } else {
-        machine_start(m, ALL_PEERS);
+        machine_start(m, site_one_in(s, 2) ? ALL_PEERS : NO_PEERS);
         site_run(s, DIALED_MS, 3 * DIALED_MS);
+    }
+    machine_give(m, current);
+    machine_start(m, ALL_PEERS);
+}
+
+/* A stopped member is filled with a copy of a running one. The third may be down meanwhile, so that
+ * it has no link to the original when it meets the copy. */
+static void copy_running_member(struct site *s)
+{
+    struct machine *original = site_any_machine(s);
+    struct machine *m = machine_after(original, site_one_in(s, 2) ? 1 : 2);
+    struct machine *third = machine_after(m, machine_after(m, 1) == original ? 2 : 1);
+    uint64_t id = member_hard(original->node->member)->directory_id;
+    bool stops_third = site_one_in(s, 2);
+    if (stops_third) {
+        machine_stop(third);
+    }
+    struct fake_disk *current = machine_exchange(m, site_copy_disk(s, original->node->disk));
+    machine_start(m, site_one_in(s, 2) ? ALL_PEERS : NO_PEERS);
+    site_run(s, 0, DIALED_MS);
+    if (stops_third) {
+        machine_start(third, ALL_PEERS);
+    }
+    site_run(s, DIALED_MS, 2 * DIALED_MS);
+    if (!original->node->up || member_hard(original->node->member)->directory_id != id) {
+        world_fail(s->world, "a copy has evicted %s", original->node->name);
     }
     machine_give(m, current);
     machine_start(m, ALL_PEERS);
@@ -326,6 +349,7 @@ static const struct episode_kind {
     {"a directory emptied", empty_one, true},
     {"a recent copy", start_recent_copy, true},
     {"a copy from the growth", start_copy_from_growth, true},
+    {"a copy of a running member", copy_running_member, true},
     {"restores", restore_some, true},
     {"directories swapped", swap_two, true},
     {"one log broken", break_one_log, true},
@@ -378,7 +402,7 @@ void operator_play(const struct world_options *options, struct operator_counts *
                                                     .is_operated = true,
                                                     .nodes = MACHINES,
                                                     .weaken = options->weaken,
-                                                    .weaken_alone = options->weaken_alone});
+                                                    .weaken_history = options->weaken_history});
     s->counts = counts;
     for (size_t i = 0; i < MACHINES; i++) {
         s->machines[i] = (struct machine){.site = s, .node = &s->world->nodes[i]};

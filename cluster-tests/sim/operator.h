@@ -29,7 +29,7 @@ struct operator_counts {
  * 'verbose'. */
 void operator_play(const struct world_options *options, struct operator_counts *counts);
 void operator_print(const struct operator_counts *counts);
-/* Looks a name up in enum alone_weaken. */
+/* Looks a name up in enum history_weaken. */
 unsigned operator_weaken_named(const char *name);
 
 #endif

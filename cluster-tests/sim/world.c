@@ -285,7 +285,7 @@ struct world *world_create(const struct world_options *options)
     w->sick = options->sick;
     w->weaken_health = options->weaken_health;
     w->weaken_succession = options->weaken_succession;
-    w->weaken_alone = options->weaken_alone;
+    w->weaken_history = options->weaken_history;
     w->is_operated = options->is_operated;
     w->versions = options->versions;
     w->discards = !w->calm && !options->tier && w->seed % 8 == 2;

@@ -156,7 +156,7 @@ struct world_options {
     unsigned weaken_tier;       /* rules to disable in tiering: enum tier_weaken */
     unsigned weaken_health;     /* rules to disable for sick nodes: enum health_weaken */
     unsigned weaken_succession; /* enum succession_weaken */
-    unsigned weaken_alone;      /* enum alone_weaken */
+    unsigned weaken_history;    /* enum history_weaken */
     bool verbose;
     bool is_operated;  /* operator.h starts the nodes, writes and checks; needs 'calm' */
     bool sick;         /* the random faults include those of sickness.h */
@@ -190,7 +190,7 @@ struct world {
     unsigned weaken_state;
     unsigned weaken_health;
     unsigned weaken_succession;
-    unsigned weaken_alone;
+    unsigned weaken_history;
     struct random random;
     uint64_t now_us;
     uint64_t fault_end_us, end_us;

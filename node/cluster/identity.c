@@ -159,6 +159,14 @@ static void judge_start(const struct identity_view *view, const struct peer_hell
 {
     struct hard_state_seen known;
     bool any = identity_known(view, h->directory_id, &known);
+    const struct tsdb_node *listed = find_node(view, h->directory_id);
+    if (any && known.removed && (listed == NULL || listed->removed == 0)) {
+        /* Only the cluster removes an id. The sender may be the directory that is in the right. */
+        judge_as(out, IDENTITY_BAD,
+                 "%s has run on a copy of directory %016" PRIx64 " of %s, and has given that id up",
+                 view->state->name, h->directory_id, h->name);
+        return;
+    }
     if (any && known.removed) {
         judge_as(out, IDENTITY_REMOVED,
                  "directory %016" PRIx64 " of %s was removed from the cluster", h->directory_id,

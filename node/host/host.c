@@ -115,6 +115,7 @@ static void open_member(struct host *h, const struct member_host *ops)
         .peers = peers,
         .peer_count = c->peers.count,
         .listens_first = true,
+        .may_be_dialed = host_peers_may_be_remote(c),
         .wal_level = c->wal_level,
         .is_wal_level_default = !c->wal_level_given,
         .recovery_grace_ms = c->recovery_grace_ms,

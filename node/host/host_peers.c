@@ -17,6 +17,11 @@ enum peer_plain host_peers_plain(const struct config *c, bool has_users)
     return has_users ? PEER_PLAIN_NONE : PEER_PLAIN_LOOPBACK;
 }
 
+bool host_peers_may_be_remote(const struct config *c)
+{
+    return !net_address_is_loopback(c->listen_peer) && (c->insecure || c->certs_dir[0] != '\0');
+}
+
 bool host_peers_need_no_users(const struct config *c)
 {
     bool requires_tls = c->certs_dir[0] != '\0' && c->tls_mode == CONFIG_TLS_REQUIRE;

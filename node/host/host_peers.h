@@ -11,6 +11,8 @@
 struct member;
 
 enum peer_plain host_peers_plain(const struct config *c, bool has_users);
+/* Whether a node on another machine can dial this one, and would be admitted. */
+bool host_peers_may_be_remote(const struct config *c);
 /* Whether the first user would end links that the node admits now. */
 bool host_peers_need_no_users(const struct config *c);
 

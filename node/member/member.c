@@ -209,6 +209,7 @@ void member_begin(struct member *m)
     if (member_is_ending(m)) {
         return;
     }
+    member_copy_begin(m);
     if (m->options.peer_count > 1 || member_hard(m)->cluster_id != 0) {
         /* Even a standalone node must tell bootstrapping peers that a cluster exists. */
         member_bootstrap_open(m);
@@ -254,6 +255,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.wal_level = o->wal_level;
     m->options.is_wal_level_default = o->is_wal_level_default;
     m->options.listens_first = o->listens_first;
+    m->options.may_be_dialed = o->may_be_dialed;
     m->options.log_keep = o->log_keep != 0 ? o->log_keep : MEMBER_TRAILING_ENTRIES;
     m->options.pages_all_keys = o->pages_all_keys;
     m->options.audits_state = o->audits_state;
@@ -269,6 +271,7 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.disk_timeout_ms =
         o->disk_timeout_ms != 0 ? o->disk_timeout_ms : MEMBER_DISK_TIMEOUT_MS;
     m->options.weaken = o->weaken;
+    m->options.weaken_history = o->weaken_history;
     m->options.weaken_health = o->weaken_health;
     m->options.weaken_state = o->weaken_state;
     m->options.weaken_tier = o->weaken_tier;
@@ -296,6 +299,7 @@ struct member *member_open(const struct member_options *options, uint64_t now_ms
     member_requests_open(m);
     member_durable_open(m);
     member_succession_open(m);
+    member_copy_begin(m);
     member_locks_open(m);
     member_kept_open(m);
     tier_mover_open(m);
@@ -328,6 +332,7 @@ void member_tick(struct member *m, uint64_t now_ms)
         member_disk_space_tick(m);
         member_bootstrap_tick(m);
         member_alone_tick(m);
+        member_copy_tick(m);
         member_repair_tick(m);
         member_raft_tick(m);
         member_doubt_tick(m);
@@ -412,6 +417,7 @@ uint64_t member_deadline_ms(const struct member *m)
     at = earliest(at, member_health_deadline_ms(m));
     at = earliest(at, member_bootstrap_deadline_ms(m));
     at = earliest(at, member_alone_deadline_ms(m));
+    at = earliest(at, member_copy_deadline_ms(m));
     at = earliest(at, member_repair_deadline_ms(m));
     at = earliest(at, member_doubt_deadline_ms(m));
     at = earliest(at, member_scrub_deadline_ms(m));

@@ -77,6 +77,7 @@ struct member_options {
     /* An empty node gives a survivor time to dial it, before it founds a cluster with its peers
      * (rule S15). True in production. */
     bool listens_first;
+    bool may_be_dialed; /* a cluster on other machines could link to this node (rule B7) */
     /* Exactly this many entries are kept below a checkpoint for slow followers. 0: 1,024, and more
      * as far as max_slot_wal_keep_size allows. */
     uint64_t log_keep;
@@ -92,8 +93,9 @@ struct member_options {
     /* The node stops if its disk makes no progress for this long (rule H2); 0: five minutes;
      * UINT64_MAX: never. */
     uint64_t disk_timeout_ms;
-    size_t checkpoint_step; /* bytes of a checkpoint written at a time; 0: 1 MiB */
-    uint64_t seed;          /* random seed for election timeouts and delays */
+    size_t checkpoint_step;  /* bytes of a checkpoint written at a time; 0: 1 MiB */
+    uint64_t seed;           /* random seed for election timeouts and delays */
+    unsigned weaken_history; /* enum history_weaken; 0 in production */
     unsigned weaken; /* safety rules that a test disables (member_weaken.h); 0 in production */
     unsigned weaken_state; /* safety rules of the tsdb that a test disables: enum tsdb_weaken */
     /* A new cluster or standalone node starts at this cluster version, if all initial members

@@ -57,6 +57,7 @@
 #include "node/member/member_weaken.h"
 #include "node/member/membership/member_alone.h"
 #include "node/member/membership/member_bootstrap.h"
+#include "node/member/membership/member_copy.h"
 #include "node/member/membership/member_fence.h"
 #include "node/member/membership/member_leadership.h"
 #include "node/member/membership/member_manage.h"
@@ -84,6 +85,7 @@ struct member_config {
     uint32_t cluster_version_max;
     uint64_t log_keep;
     bool listens_first;
+    bool may_be_dialed;
     bool audits_state;
     bool pages_all_keys;
     bool users_end_links;
@@ -95,10 +97,11 @@ struct member_config {
     uint64_t recovery_grace_ms;
     uint64_t disk_timeout_ms;
     size_t checkpoint_step;
-    unsigned weaken;        /* safety rules that a test disables (member_weaken.h) */
-    unsigned weaken_state;  /* tsdb rules that a test disables: enum tsdb_weaken */
-    unsigned weaken_tier;   /* tiering rules that a test disables: enum tier_weaken */
-    unsigned weaken_health; /* rules for sick nodes that a test disables: enum health_weaken */
+    unsigned weaken;         /* safety rules that a test disables (member_weaken.h) */
+    unsigned weaken_state;   /* tsdb rules that a test disables: enum tsdb_weaken */
+    unsigned weaken_tier;    /* tiering rules that a test disables: enum tier_weaken */
+    unsigned weaken_health;  /* rules for sick nodes that a test disables: enum health_weaken */
+    unsigned weaken_history; /* enum history_weaken */
     struct member_tier_options tier;
 };
 
@@ -155,6 +158,7 @@ struct member {
     /* membership/ */
     struct member_alone alone;
     struct member_bootstrap bootstrap;
+    struct member_copy copy;
     struct member_membership membership;
     struct member_leadership leadership;
     struct member_upgrade upgrade;
@@ -192,6 +196,12 @@ struct member {
     struct member_contradiction contradiction;
     struct member_damage damage;
 };
+
+/* Whether a test has disabled this rule. */
+static inline bool member_breaks(const struct member *m, enum history_weaken rule)
+{
+    return MEMBER_CAN_WEAKEN != 0 && (m->options.weaken_history & (unsigned)rule) != 0;
+}
 
 /* --- member.c --- */
 

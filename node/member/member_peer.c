@@ -113,6 +113,10 @@ static void add_address(const struct member *m, struct addresses *a, const char 
  * address may belong to another node by now. */
 void member_dial(struct member *m)
 {
+    if (member_copy_is_hidden(m)) {
+        m->host.dial(m->host.context, (const char *const[]){m->copy.address}, 1);
+        return;
+    }
     struct addresses a = {.count = 0};
     /* A restored node still has the configuration of the old cluster. */
     size_t member_count = m->state == MEMBER_STANDALONE ? 0 : m->configuration.count;

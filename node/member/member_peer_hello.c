@@ -206,11 +206,13 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
         return;
     }
     member_reach_hello(m, hello);
+    member_copy_hear(m, hello->directory_id);
     struct identity_view view = view_of(m);
     struct identity_judgement judgement;
     identity_judge(&view, hello, &judgement);
     identity_judge_version(storage_cluster_version(m->storage), hello, &judgement);
     member_succession_judge(m, hello, &judgement);
+    member_copy_judge(m, hello, &judgement);
     switch (judgement.verdict) {
     case IDENTITY_ACCEPT:
     case IDENTITY_BOOTSTRAP:
@@ -273,6 +275,7 @@ void member_refused(struct member *m, uint64_t peer_id, const struct peer_refusa
         return;
     }
     member_succession_hear(m, &refusal->notice);
+    member_copy_hear(m, peer_id);
     if (member_is_ending(m) || member_is_fenced(m)) {
         return; /* only an admin makes a fenced node give up its data */
     }

@@ -151,7 +151,8 @@ static void put_message(const struct member *m, char *dst, size_t size)
         (void)snprintf(dst, size, "%s", m->fence.text);
         return;
     }
-    if (member_succession_message(m, dst, size) || member_reach_message(m, dst, size)) {
+    if (member_copy_message(m, dst, size) || member_succession_message(m, dst, size) ||
+        member_reach_message(m, dst, size)) {
         return;
     }
     if (member_alone_refuses(m) && member_is_active(m)) {

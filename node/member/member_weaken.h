@@ -42,6 +42,16 @@ enum member_weaken {
     WEAKEN_CLOCK = 1U << 23,
 };
 
+/* The rules against an operator's mistakes with directories. */
+enum history_weaken {
+    HISTORY_WEAKEN_MAJORITY = 1U << 0,     /* B7: silent peers count as confirming */
+    HISTORY_WEAKEN_LISTENS = 1U << 1,      /* B7: a node without --peers serves at once */
+    HISTORY_WEAKEN_DISPUTES = 1U << 2,     /* B8: another history does not stop the node */
+    HISTORY_WEAKEN_ASKERS = 1U << 3,       /* B8: a node that only asks stops this one too */
+    HISTORY_WEAKEN_COPY_ASKS = 1U << 4,    /* B9: a node with a new address joins at once */
+    HISTORY_WEAKEN_LINKED_STAYS = 1U << 5, /* B9: a later start replaces a linked peer */
+};
+
 #ifdef TIDEMARK_VERIFY
 enum { MEMBER_CAN_WEAKEN = 1 };
 #else

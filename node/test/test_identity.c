@@ -229,10 +229,17 @@ TEST(identity, a_removed_directory_is_told_so)
     EXPECT_STR(f->judged.text, "directory 00000000000000bb of n2 was removed from the cluster");
     identity_refusal_make(&f->hello, &f->judged, &refusal);
     EXPECT(refusal.removed && !refusal.rolled_back);
-    f->view.node_count = 0;
+    fixture_close(f);
+}
+
+/* Otherwise a copy that has given up its id would make the original give up its data too. */
+TEST(identity, a_former_id_of_this_node_is_refused_but_not_called_removed)
+{
+    struct fixture *f = fixture_open();
     struct hard_state_seen seen = {.directory_id = PEER, .removed = true};
     EXPECT_OK(hard_state_see(&f->state, &seen, NULL, 0, &f->err));
-    EXPECT_INT(judge(f), IDENTITY_REMOVED);
+    EXPECT_INT(judge(f), IDENTITY_BAD);
+    EXPECT_CONTAINS(f->judged.text, "has given that id up");
     fixture_close(f);
 }
 

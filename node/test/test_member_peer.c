@@ -199,10 +199,10 @@ TEST(member_peer, a_refusal_that_comes_again_and_again_is_logged_once)
         member_hello(s.member, OFFER, &hello);
         member_refused(s.member, PEER, &refusal);
     }
-    EXPECT_INT(lines, 2); /* each side of it */
+    EXPECT_INT(lines, 3); /* each side of it, and that this sole voter stops serving */
     (void)snprintf(refusal.reason, sizeof refusal.reason, "it was removed");
     member_refused(s.member, PEER, &refusal);
-    EXPECT_INT(lines, 3);
+    EXPECT_INT(lines, 4);
     s.member->log = NULL;
     solo_close(&s);
 }

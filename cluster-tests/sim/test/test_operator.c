@@ -32,7 +32,7 @@ static void expect_operator_failure(struct world_options o, const char *failure)
 
 static struct world_options without(const char *rule)
 {
-    return (struct world_options){.weaken_alone = operator_weaken_named(rule)};
+    return (struct world_options){.weaken_history = operator_weaken_named(rule)};
 }
 
 TEST(operator, b7_a_node_alone_needs_a_majority_of_its_peers)
@@ -48,4 +48,14 @@ TEST(operator, b8_another_history_stops_a_node_alone)
 TEST(operator, b8_a_node_that_only_asks_stops_nobody)
 {
     expect_operator_failure(without("askers"), "refuses needlessly");
+}
+
+TEST(operator, b7_a_node_without_peers_listens_first)
+{
+    expect_operator_failure(without("listens"), "without the acknowledged row");
+}
+
+TEST(operator, b9_a_node_with_a_new_address_asks_the_old_one)
+{
+    expect_operator_failure(without("copy-asks"), "a copy has evicted");
 }

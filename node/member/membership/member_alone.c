@@ -9,12 +9,7 @@
 
 enum { POLL_MS = 50 };
 
-static bool is_off(const struct member *m, enum alone_weaken rule)
-{
-    return MEMBER_CAN_WEAKEN != 0 && (m->alone.weaken & (unsigned)rule) != 0;
-}
-
-static bool commits_alone(const struct member *m)
+bool member_commits_alone(const struct member *m)
 {
     return control_log(member_control(m)) == CONTROL_LOG_LOCAL || member_is_sole_voter(m);
 }
@@ -86,11 +81,18 @@ void member_alone_tick(struct member *m)
     if (!m->alone.is_asking || member_alone_is_disputed(m)) {
         return;
     }
+    if (!has_peers(m)) {
+        (void)snprintf(m->alone.text, sizeof m->alone.text,
+                       "this node is starting, and listens whether a cluster dials it; retry");
+        set_asking(m, !has_waited(m));
+        return;
+    }
     struct buf missing = {0};
     size_t count = count_confirmed(m, &missing);
-    bool is_enough =
-        2 * count > m->options.peer_count || has_had_members(m) || is_off(m, ALONE_WEAKEN_MAJORITY);
-    if (!commits_alone(m) || count == m->options.peer_count || (has_waited(m) && is_enough)) {
+    bool is_enough = 2 * count > m->options.peer_count || has_had_members(m) ||
+                     member_breaks(m, HISTORY_WEAKEN_MAJORITY);
+    if (!member_commits_alone(m) || count == m->options.peer_count ||
+        (has_waited(m) && is_enough)) {
         log_info(m->log, "node", "peers-asked", "confirmed=%zu peers=%zu", count,
                  m->options.peer_count);
         set_asking(m, false);
@@ -111,8 +113,10 @@ void member_alone_tick(struct member *m)
 
 void member_alone_begin(struct member *m)
 {
+    bool listens = m->options.may_be_dialed && !member_breaks(m, HISTORY_WEAKEN_LISTENS);
     /* The operator of a recovery has named the lost nodes, and its successor must not wait. */
-    if (has_peers(m) && commits_alone(m) && !is_successor(m) && !member_is_fenced(m)) {
+    if ((has_peers(m) || listens) && member_commits_alone(m) && !is_successor(m) &&
+        !member_is_fenced(m)) {
         set_asking(m, true);
         member_alone_tick(m);
     }
@@ -127,7 +131,7 @@ uint64_t member_alone_deadline_ms(const struct member *m)
 
 static void dispute(struct member *m, uint64_t peer_id, const char *why, const char *ways_on)
 {
-    if (is_off(m, ALONE_WEAKEN_DISPUTES)) {
+    if (member_breaks(m, HISTORY_WEAKEN_DISPUTES)) {
         return;
     }
     (void)snprintf(m->alone.text, sizeof m->alone.text, "%s; %s", why, ways_on);
@@ -141,8 +145,8 @@ static void dispute(struct member *m, uint64_t peer_id, const char *why, const c
 void member_alone_hear_foreign(struct member *m, const struct peer_hello *hello, const char *why)
 {
     /* A node that only asks serves nobody, and does not take this one for its member. */
-    bool only_asks = hello->is_asking && !is_off(m, ALONE_WEAKEN_ASKERS);
-    if (commits_alone(m) && !only_asks) {
+    bool only_asks = hello->is_asking && !member_breaks(m, HISTORY_WEAKEN_ASKERS);
+    if (member_commits_alone(m) && !only_asks) {
         dispute(m, hello->directory_id, why,
                 "if this node lost its disk, start it with --peers and an empty directory, else "
                 "remove it from the other cluster ('tidemark node remove') and its address from "
@@ -153,7 +157,7 @@ void member_alone_hear_foreign(struct member *m, const struct peer_hello *hello,
 bool member_alone_hear_refusal(struct member *m, uint64_t peer_id,
                                const struct peer_refusal *refusal)
 {
-    if (!commits_alone(m)) {
+    if (!member_commits_alone(m)) {
         return false;
     }
     char text[IDENTITY_TEXT_SIZE];
@@ -175,7 +179,7 @@ bool member_alone_hear_refusal(struct member *m, uint64_t peer_id,
 
 bool member_alone_is_disputed(const struct member *m)
 {
-    return m->now_ms < m->alone.disputed_until_ms && commits_alone(m);
+    return m->now_ms < m->alone.disputed_until_ms && member_commits_alone(m);
 }
 
 bool member_alone_refuses(const struct member *m)

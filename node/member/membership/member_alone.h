@@ -2,10 +2,12 @@
 /* Decides whether a node that commits alone may serve (safety-rules.md B7 and B8). Such a node is
  * standalone or the only voter, so no election keeps it from serving a history of its own.
  *
- *   start ─┬─ no other node in --peers ──────────────► serving
+ *   start ─┬─ no --peers, and no cluster can dial it ► serving
  *          └─► asking ── the peers have confirmed ───►    │
  *                 ▲                                       │
  *                 └──── a peer has another history ◄──────┘
+ *
+ * A node without --peers cannot ask. If a cluster can dial it, it listens for MEMBER_ALONE_ASK_MS.
  *
  * While it asks, and for MEMBER_REFUSED_MS after it has heard of another history, the node refuses
  * reads, writes and new members. It never gives up its data, because only the operator knows which
@@ -19,21 +21,15 @@
 /* How long a node waits for the last of its peers, if it could serve without them. */
 enum { MEMBER_ALONE_ASK_MS = 1000 };
 
-/* Test switches, as in member_weaken.h. */
-enum alone_weaken {
-    ALONE_WEAKEN_MAJORITY = 1U << 0, /* B7: silent peers count as confirming */
-    ALONE_WEAKEN_DISPUTES = 1U << 1, /* B8: another history does not stop the node */
-    ALONE_WEAKEN_ASKERS = 1U << 2,   /* B8: a node that only asks stops this one too */
-};
-
 struct member_alone {
-    unsigned weaken; /* enum alone_weaken */
     bool is_asking;
     bool lacks_peers;           /* too few have confirmed it within MEMBER_ALONE_ASK_MS */
     uint64_t asked_ms;          /* when it began to ask */
     uint64_t disputed_until_ms; /* it has heard of another history; 0: never */
     char text[ERR_TEXT_SIZE];   /* why it does not serve, and the ways on */
 };
+
+bool member_commits_alone(const struct member *m);
 
 /* Call it once the state is loaded, and before the node dials its peers. */
 void member_alone_begin(struct member *m);

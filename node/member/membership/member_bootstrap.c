@@ -125,6 +125,7 @@ static void settled(struct member *m, bool raft)
         member_enter_standalone(m);
         return;
     }
+    member_alone_begin(m);
     member_dial(m);
     member_raft_load(m);
 }
@@ -189,6 +190,9 @@ void member_bootstrap_single(struct member *m)
         struct configuration own;
         member_own_configuration(m, &own);
         configuration_encode(&own, &entry);
+        /* From now on the hard state shows that the node commits alone (rule B7). */
+        enum err_code code = member_set_pending_configuration(m, 1, buf_bytes(&entry), NULL);
+        CHECK(code == ERR_OK);
     }
     submit_bootstrap(m, raft, buf_bytes(&entry));
     buf_deinit(&entry);
