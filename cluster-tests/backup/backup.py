@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Backup and restore with real processes: backup.py PROGRAMS [unittest options]"""
 
+import contextlib
 import json
 import pathlib
 import random
@@ -34,11 +35,18 @@ def rows_of(cluster):
     return sorted(cluster.run("scan", "d.m", "--format=csv").stdout.splitlines())
 
 
-def restored_rows(folder, command="restore"):
+def restored_rows(folder, command="restore", has_loss=False):
     restored = SqlCluster(PROGRAMS)
     subprocess.run([f"{PROGRAMS}/tidemarkd", command, folder, restored.data(0), "--name=n1"],
                    check=True, capture_output=True, timeout=120)
-    with restored:
+    with contextlib.ExitStack() as stack:
+        stack.push(restored)
+        restored.start(0)
+        if has_loss:
+            restored.wait("the report of the loss", lambda: "acknowledged writes may be missing"
+                          in restored.run("status", "--format=json", check=False).stdout)
+            restored.run("node", "acknowledge")
+        restored.wait("a healthy node", restored.healthy)
         return rows_of(restored)
 
 
@@ -153,7 +161,7 @@ class Backup(unittest.TestCase):
             self.assertEqual(done.returncode, 1)
             self.assertIn(f"checked {earlier}: 1 of", done.stderr)
             self.assertIn(f"checked {self.folder}: intact", done.stderr)
-            intact = set(restored_rows(earlier, "salvage"))
+            intact = set(restored_rows(earlier, "salvage", has_loss=True))
             self.assertLess(intact, set(rows))
             self.assertGreater(len(intact), 10)
             self.assertIn("nothing was pruned",

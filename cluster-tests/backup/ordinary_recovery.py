@@ -69,12 +69,16 @@ class Recovery(unittest.TestCase):
         add(nodes, "first")
         return nodes
 
-    def build(self, *arguments):
+    def build(self, *arguments, has_loss=False):
         """Serves the directory that 'tidemarkd VERB SOURCE DIR ...' builds."""
         node = SqlCluster(PROGRAMS, 1, [SMALL_LOGS])
         self.addCleanup(shutil.rmtree, node.folder, ignore_errors=True)
         self.report = tidemarkd(*arguments[:2], node.data(0), *arguments[2:]).stdout
-        return self.enterContext(node)
+        if not has_loss:
+            return self.enterContext(node)
+        self.addCleanup(node.end)
+        start_after_loss(node)
+        return node
 
     def refused(self, nodes, state, statement, node=0):
         with self.assertRaisesRegex(Failure, state):
@@ -198,7 +202,7 @@ class Recovery(unittest.TestCase):
                    "INSERT INTO sites VALUES (3, 'kept'); INSERT INTO devices (site) VALUES (2)")
         nodes.stop(0, signal.SIGKILL)
         self.lose_entries(nodes, b"lost parent", b"lost note")
-        salvaged = self.build("salvage", nodes.data(0))
+        salvaged = self.build("salvage", nodes.data(0), has_loss=True)
         self.assertIn("5 constraints are now NOT VALID", self.report)
         self.check_doubts(salvaged)
 

@@ -80,6 +80,21 @@ static void damage(struct cluster *c)
     buf_deinit(&content);
 }
 
+static bool acknowledges_loss(struct cluster *c, void *context)
+{
+    (void)context;
+    static const char program[] = TEST_PROGRAM_DIR "/tidemark";
+    const char *const argv[] = {program, "--endpoints", cluster_client_address(c, 0),
+                                "node",  "acknowledge", NULL};
+    struct node_status status;
+    struct buf output = {0};
+    bool is_done = cluster_status(c, 0, &status) &&
+                   strstr(status.message, "may be missing") != NULL &&
+                   cluster_run(c, argv, &output) == 0;
+    buf_deinit(&output);
+    return is_done;
+}
+
 TEST(salvage, rows_of_a_node_that_no_other_can_help_are_served_again)
 {
     struct cluster_options three = {.name = "salvage", .founders = 3};
@@ -106,6 +121,7 @@ TEST(salvage, rows_of_a_node_that_no_other_can_help_are_served_again)
     EXPECT_CONTAINS((const char *)output.data, "is not empty");
 
     cluster_start(saved, 0, NULL);
+    cluster_wait(saved, acknowledges_loss, NULL, 0, "the node reports no loss");
     (void)cluster_wait_healthy(saved);
     uint64_t rows = count_rows(saved);
     EXPECT(rows >= (uint64_t)(WRITES - 1) * ROWS); /* at most one entry is lost */

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The WAL level at which a standalone node starts, and starts with a WAL that has lost records.
+"""The WAL level at which a standalone node starts, and starts with lost records or outdated files.
 
 durable_start.py PROGRAMS [unittest options]
 """
@@ -62,6 +62,25 @@ class NodeTest(unittest.TestCase):
         self.assertEqual([path for path in before | after if before.get(path) != after.get(path)],
                          [])
         return "\n".join(self.node.log_lines(0, since, ""))
+
+    def expect_report(self, exists):
+        def findings():
+            report = json.loads(self.node.run("doctor", "--format=json", check=False).stdout)
+            return [finding["name"] for finding in report["findings"]]
+        self.node.wait("the finding", lambda: ("TidemarkWritesLost" in findings()) == exists)
+        status = self.node.run("status", "--check", check=False)
+        self.assertEqual(status.returncode, UNHEALTHY if exists else 0)
+        self.assertEqual("acknowledged writes may be missing" in status.stdout + status.stderr,
+                         exists)
+        if exists:
+            self.assertEqual(self.node.run("doctor", check=False).returncode, UNHEALTHY)
+
+    def salvage(self):
+        """Starts the node on what salvage makes of its directory."""
+        source = self.data.rename(pathlib.Path(self.node.folder, "source"))
+        subprocess.run([f"{PROGRAMS}/tidemarkd", "salvage", source, self.data, SMALL_LOGS],
+                       capture_output=True, check=True, timeout=WAIT_SECONDS)
+        self.restart()
 
 
 class Levels(NodeTest):
@@ -167,18 +186,6 @@ class Losses(NodeTest):
             self.assertEqual(self.count(), 150)
             self.expect_report(False)
 
-    def expect_report(self, exists):
-        def findings():
-            report = json.loads(self.node.run("doctor", "--format=json", check=False).stdout)
-            return [finding["name"] for finding in report["findings"]]
-        self.node.wait("the finding", lambda: ("TidemarkWritesLost" in findings()) == exists)
-        status = self.node.run("status", "--check", check=False)
-        self.assertEqual(status.returncode, UNHEALTHY if exists else 0)
-        self.assertEqual("acknowledged writes may be missing" in status.stdout + status.stderr,
-                         exists)
-        if exists:
-            self.assertEqual(self.node.run("doctor", check=False).returncode, UNHEALTHY)
-
     def test_an_accepted_loss_is_reported_until_it_is_acknowledged(self):
         for fault, mode, rows in ((lambda: self.corrupt(111), "point_in_time_recovery", 110),
                                   (lambda: self.corrupt(111), "skip_any_corrupted_records", 149),
@@ -197,6 +204,117 @@ class Losses(NodeTest):
                 self.restart()
                 self.expect_report(False)
                 self.node.stop(0, signal.SIGKILL)
+
+    def test_a_salvage_that_drops_rows_is_reported_until_it_is_acknowledged(self):
+        for fault, rows in ((lambda: None, 150), (self.empty_directory, 100)):
+            with self.subTest(rows=rows):
+                self.fill()
+                fault()
+                self.salvage()
+                self.assertEqual(self.count(), rows)
+                self.expect_report(rows < 150)
+                self.restart()
+                self.expect_report(rows < 150)
+                self.node.run("node", "acknowledge")
+                self.expect_report(False)
+                self.node.stop(0, signal.SIGKILL)
+
+
+class Moments(NodeTest):
+    """Directories whose files come from different moments, or are gone in part."""
+
+    CONTROL, HARD_STATE = ("control.0", "control.1"), ("hard-state.0", "hard-state.1")
+
+    def kill_and_copy(self, name):
+        self.node.stop(0, signal.SIGKILL)
+        return shutil.copytree(self.data, pathlib.Path(self.node.folder, name))
+
+    def replace(self, source, *names):
+        """Without a source, it removes the files."""
+        for name in names:
+            target = self.data / name
+            if target.is_dir():
+                shutil.rmtree(target)
+            target.unlink(missing_ok=True)
+            if source is not None:
+                copy = shutil.copytree if (source / name).is_dir() else shutil.copy
+                copy(source / name, target)
+
+    def grow(self, level, change=lambda: None):
+        """Leaves a killed node with 20 rows. Returns its copies with 10 and with 20."""
+        self.start(f"--wal-level={level}")
+        self.insert(1, 5)
+        self.node.run("checkpoint")
+        self.insert(6, 10)
+        earlier = self.kill_and_copy("earlier")
+        self.restart()
+        change()
+        self.insert(11, 20)
+        return earlier, self.kill_and_copy("current")
+
+    def expect_all_rows(self):
+        self.restart()
+        self.assertEqual(self.count(), 20)
+        self.expect_report(False)
+        self.node.stop(0, signal.SIGKILL)
+
+    def test_control_files_from_before_a_change_of_the_level(self):
+        for old, new in (("sync", "byrl"), ("flush", "byrl"), ("byrl", "sync")):
+            with self.subTest(old=old, new=new):
+                earlier, current = self.grow(
+                    old, lambda new=new: self.node.run("settings", "set", "ts.wal.wal_level", new))
+                self.replace(earlier, *self.CONTROL)
+                self.assertRegex(self.refusal(), "control.1 are older.*put the current files back")
+                self.replace(current, *self.CONTROL)
+                self.expect_all_rows()
+
+    def test_an_earlier_log_without_its_current_position_record(self):
+        for level, log in (("sync", "wal"), ("byrl", "raft")):
+            with self.subTest(level):
+                earlier, current = self.grow(level)
+                self.replace(earlier, log)
+                for source in (earlier, None):
+                    self.replace(source, f"position.{log}")
+                    self.assertRegex(self.refusal(), f"position.{log} is missing or outdated.*"
+                                                     "--recovery-mode point_in_time_recovery")
+                self.replace(current, log, f"position.{log}")
+                self.expect_all_rows()
+
+    def test_an_earlier_log_is_a_loss_once_it_is_accepted(self):
+        for level, log in (("sync", "wal"), ("byrl", "raft")):
+            for accept in (lambda: self.restart("--recovery-mode=point_in_time_recovery"),
+                           self.salvage):
+                with self.subTest(level=level, accept=accept.__name__):
+                    earlier, _ = self.grow(level)
+                    self.replace(earlier, log, f"position.{log}")
+                    accept()
+                    self.insert(21, 21)
+                    self.restart()
+                    self.assertEqual(self.count(), 11)
+                    self.expect_report(True)
+                    self.node.stop(0, signal.SIGKILL)
+
+    def test_a_directory_that_has_lost_all_but_its_small_files(self):
+        self.start()
+        self.insert(1, 20)
+        current = self.kill_and_copy("current")
+        names = ("wal", "raft", "tsdb", *self.CONTROL, *self.HARD_STATE)
+        self.replace(None, *names)
+        self.assertRegex(self.refusal(), "a node has run in it; put the files back")
+        self.replace(current, *names)
+        self.expect_all_rows()
+
+    def test_other_refusals_change_nothing_and_name_a_way_on(self):
+        for level in ("sync", "byrl"):
+            earlier, current = self.grow(level)
+            for source, names, cause in ((None, ["tsdb"], "manifest .* is missing"),
+                                         (None, self.HARD_STATE, "hard-state.1 are missing"),
+                                         (earlier, self.HARD_STATE, "hard-state.1 are older")):
+                with self.subTest(level=level, cause=cause):
+                    self.replace(source, *names)
+                    self.assertRegex(self.refusal(), f"{cause}.*; put .* back.*tidemarkd salvage")
+                self.replace(current, *names)
+            self.expect_all_rows()
 
 
 if __name__ == "__main__":

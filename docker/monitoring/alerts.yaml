@@ -60,7 +60,7 @@ groups:
         expr: tidemark_writes_lost == 1
         labels: {severity: critical}
         annotations:
-          summary: A start of {{ $labels.instance }} has dropped log records
+          summary: A start or salvage of {{ $labels.instance }} has dropped data
           description: >-
             Acknowledged writes may be missing. Follow "Recovery modes" in docs/corruption.md, then
             run "tidemark node acknowledge".

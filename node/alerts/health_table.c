@@ -21,7 +21,8 @@ const struct health_check health_checks[] = {
      "Acknowledged writes may be missing. Follow \"Two histories\" in docs/lost-writes.md, then "
      "run \"tidemark node acknowledge\".",
      .for_ms = 0, .terms = {{"tidemark_contradiction", "", 0, ' ', "", '=', 1.0}}, .rank = 110},
-    {"TidemarkWritesLost", "critical", "A start of {{ $labels.instance }} has dropped log records",
+    {"TidemarkWritesLost", "critical",
+     "A start or salvage of {{ $labels.instance }} has dropped data",
      "Acknowledged writes may be missing. Follow \"Recovery modes\" in docs/corruption.md, then "
      "run \"tidemark node acknowledge\".",
      .for_ms = 0, .terms = {{"tidemark_writes_lost", "", 0, ' ', "", '=', 1.0}}, .rank = 115},

@@ -665,6 +665,12 @@ static enum err_code fill_target(struct salvage *s, struct err *e)
         control.timeline = s->figures->timeline;
         code = storage_put_control(s->storage, &control, e);
     }
+    bool is_command = !s->options->strict && s->options->succession == NULL;
+    if (code == ERR_OK && is_command && s->figures->has_losses) {
+        buf_printf(s->text, "note: the new node fails its health checks until you run 'tidemark "
+                            "node acknowledge'\n");
+        code = storage_mark_loss(s->storage, "a salvage has dropped data, as its report shows", e);
+    }
     return code == ERR_OK ? found(s, e) : code;
 }
 

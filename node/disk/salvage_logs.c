@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "node/disk/salvage_state.h"
+#include "node/disk/storage.h"
 #include "wal/wal_promise.h"
 
 static void put_loss(struct source *source, const char *what, uint64_t lsn, uint64_t first,
@@ -126,6 +127,11 @@ enum err_code salvage_logs_open(struct salvage *s, struct err *e)
             return code;
         }
         open_source(s, source);
+    }
+    if (storage_has_outdated_log(s->options->io, s->options->from)) {
+        s->figures->slots_lost++;
+        buf_printf(s->text, "dropped: perhaps the end of the log: its position record is missing "
+                            "or outdated\n");
     }
     return ERR_OK;
 }

@@ -124,7 +124,7 @@ enum err_code storage_raise_counter(struct storage *s, struct err *e)
         code = wal_position_file_put_counter(s->logs[i].position,
                                              hard_state_get(s->hard)->start_counter, e);
     }
-    return code;
+    return code == ERR_OK ? storage_put_moment(s, e) : code;
 }
 
 enum err_code storage_replace_file(struct storage *s, const char *name, struct bytes content,

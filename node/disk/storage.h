@@ -5,8 +5,9 @@
  *   DIR/hard-state.*   identity, term and vote (hard_state.h)
  *   DIR/control.*      what recovery starts from (control.h)
  *   DIR/position.*     how far each log was synced (wal/wal_position_file.h)
+ *   DIR/moment         a position record as of the last start or checkpoint (storage_moment.c)
  *   DIR/contradiction  text; exists until an operator acknowledges a contradiction
- *   DIR/loss           text; exists until an operator acknowledges that a start has dropped writes
+ *   DIR/loss           text; exists until an operator acknowledges that writes were dropped
  *   DIR/erased         the last erasure that was carried out (member_erasure.h)
  *   DIR/succession     what the node knows of a recovery (succession.h)
  *   DIR/raft/          the Raft log
@@ -48,6 +49,7 @@ struct storage_progress {
 enum storage_weaken {
     STORAGE_WEAKEN_SYNCED = 1U << 0,      /* A14: a start drops synced records unasked */
     STORAGE_WEAKEN_LOSS_REPORT = 1U << 1, /* A14: a loss leaves no marker file */
+    STORAGE_WEAKEN_MOMENTS = 1U << 2,     /* A15: a start ignores outdated and missing files */
 };
 
 struct storage_options {
@@ -63,6 +65,7 @@ struct storage_options {
     /* The level that the operator has named, or NULL. An existing directory keeps its own level, and
      * does not open if that is less durable. */
     const enum wal_level *wal_level;
+    bool has_no_peers; /* no cluster can refill a directory that has lost its hard state */
     uint32_t timeline; /* the timeline, if the directory is new; 0: the first */
     /* A salvage or restore fills the directory. Until storage_mark_filled(), an open without
      * this option fails with ERR_STATE. */
@@ -77,8 +80,8 @@ enum storage_log { STORAGE_RAFT, STORAGE_LOCAL };
 
 /* Makes or opens the directory, takes its lock, raises the start counter, and opens the logs that
  * it has. ERR_STATE: another process holds the lock. ERR_UNSUPPORTED: a newer format. ERR_CORRUPT:
- * hard state or control file lost, or the recovery mode refuses the local WAL. A standalone node's
- * directory is unchanged after that refusal. */
+ * hard state or control file lost, files of different moments, or the recovery mode refuses the
+ * local WAL. A standalone node's directory is unchanged after that refusal. */
 MUST_CHECK enum err_code storage_open(const struct storage_options *options, struct storage **out,
                                       struct err *e);
 /* With 'clean', the logs are marked and synced, and the control file records a clean shutdown. */
@@ -216,11 +219,16 @@ MUST_CHECK enum err_code storage_give_up_identity(struct storage *s, struct err 
  * A12). It also writes DIR/contradiction. The next open moves logs and checkpoints to
  * DIR/lost/contradicted-N, which is a complete data directory for salvage. */
 MUST_CHECK enum err_code storage_give_up_history(struct storage *s, const char *why, struct err *e);
+/* Writes DIR/loss durably. 'what' says what has dropped which data. */
+MUST_CHECK enum err_code storage_mark_loss(struct storage *s, const char *what, struct err *e);
 /* Removes DIR/contradiction and DIR/loss, if they exist. */
 MUST_CHECK enum err_code storage_acknowledge(struct storage *s, struct err *e);
 
 /* Moves DIR/name to DIR/lost/ under a name that was not used yet, durably. */
 MUST_CHECK enum err_code storage_set_aside(struct storage *s, const char *name, struct err *e);
+
+/* Whether the log that commits in 'dir' may be an earlier copy (rule A15). It writes nothing. */
+bool storage_has_outdated_log(struct io *io, const char *dir);
 
 /* Marks a restore or salvage as complete. Call it after closing a directory that was opened with
  * 'filling'. */

@@ -5,22 +5,24 @@
 #include "io/io_twin.h"
 #include "node/disk/storage_state.h"
 
-/* Returns false if there is nothing to check yet. The open then creates the files, renews them, or
- * reports what is wrong with them. */
-static bool read_promises(const struct storage *s, struct hard_state *hard, struct control *control)
+static enum err_code read_hard_state(const struct storage *s, struct hard_state *out)
 {
     struct buf payload = {0};
     struct err e;
-    bool is_read =
-        io_twin_read(s->io, s->dir, "hard-state", HARD_STATE_MAGIC, &payload, &e) == ERR_OK &&
-        hard_state_decode(buf_bytes(&payload), hard, &e) == ERR_OK;
-    buf_reset(&payload);
-    is_read = is_read &&
-              io_twin_read(s->io, s->dir, "control", CONTROL_MAGIC, &payload, &e) == ERR_OK &&
-              control_decode(buf_bytes(&payload), control, &e) == ERR_OK;
+    enum err_code code = io_twin_read(s->io, s->dir, "hard-state", HARD_STATE_MAGIC, &payload, &e);
+    code = code == ERR_OK ? hard_state_decode(buf_bytes(&payload), out, &e) : code;
     buf_deinit(&payload);
-    return is_read && control->directory_id == hard->directory_id && control->era_count > 0 &&
-           !storage_has_given_up(hard);
+    return code;
+}
+
+enum err_code storage_read_control(struct io *io, const char *dir, struct control *out)
+{
+    struct buf payload = {0};
+    struct err e;
+    enum err_code code = io_twin_read(io, dir, "control", CONTROL_MAGIC, &payload, &e);
+    code = code == ERR_OK ? control_decode(buf_bytes(&payload), out, &e) : code;
+    buf_deinit(&payload);
+    return code;
 }
 
 static int durability_of(enum wal_level level)
@@ -48,18 +50,47 @@ static enum err_code check_level(const struct storage *s, enum wal_level named,
     return ERR_OK;
 }
 
+static enum err_code check_files(struct storage *s, const struct storage_options *o,
+                                 const struct hard_state *hard, const struct control *control,
+                                 struct err *e)
+{
+    enum err_code code = storage_check_moments(s, hard, control, &s->has_outdated_log, e);
+    if (code == ERR_OK && o->wal_level != NULL) {
+        code = check_level(s, *o->wal_level, control, e);
+    }
+    if (code == ERR_OK && control_log(control) == CONTROL_LOG_LOCAL) {
+        s->segment_size = control->segment_size;
+        code = storage_check_local_log(s, hard, control, e);
+    }
+    if (code == ERR_OK && s->has_outdated_log) {
+        code = storage_mark_loss(s, "a start has accepted a log that may be an earlier copy", e);
+    }
+    return code;
+}
+
+/* In the cases that are not checked here, the open creates the files, renews them, or reports what
+ * is wrong with them. */
 enum err_code storage_check_start(struct storage *s, const struct storage_options *o, struct err *e)
 {
     struct hard_state *hard = mem_alloc(sizeof *hard);
     struct control control;
+    enum err_code hard_code = read_hard_state(s, hard);
+    enum err_code control_code = storage_read_control(s->io, s->dir, &control);
+    bool has_era = control_code == ERR_OK && control.era_count > 0;
+    bool looks_new =
+        hard_code == ERR_NOT_FOUND || (hard_code == ERR_CORRUPT && control_code == ERR_NOT_FOUND);
     enum err_code code = ERR_OK;
-    bool exists = read_promises(s, hard, &control);
-    if (exists && o->wal_level != NULL) {
-        code = check_level(s, *o->wal_level, &control, e);
-    }
-    if (exists && code == ERR_OK && control_log(&control) == CONTROL_LOG_LOCAL) {
-        s->segment_size = control.segment_size;
-        code = storage_check_local_log(s, hard, &control, e);
+    if (looks_new && has_era) {
+        code = err_set(e, ERR_CORRUPT,
+                       "%s: hard-state.0 and hard-state.1 are missing; put them back, or else in a "
+                       "cluster start this node with an empty directory, and otherwise run "
+                       "'tidemarkd salvage'",
+                       s->dir);
+    } else if (looks_new && o->has_no_peers) {
+        code = storage_check_unused(s, e);
+    } else if (hard_code == ERR_OK && has_era && control.directory_id == hard->directory_id &&
+               !storage_has_given_up(hard)) {
+        code = check_files(s, o, hard, &control, e);
     }
     mem_free(hard);
     return code;

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Opens, preallocates and syncs the two logs of a data directory. */
+#include <inttypes.h>
 #include <limits.h>
+#include <stdio.h>
 
 #include "base/check.h"
 #include "base/limits.h"
@@ -125,9 +127,15 @@ static enum err_code note_loss(void *context, const struct wal_report *report, s
 {
     struct storage *s = context;
     bool is_copy = control_log(control_get(s->control)) == CONTROL_LOG_RAFT;
-    return is_copy || storage_skips_rule(s, STORAGE_WEAKEN_LOSS_REPORT)
-               ? ERR_OK
-               : storage_mark_loss(s, report, e);
+    if (is_copy || storage_skips_rule(s, STORAGE_WEAKEN_LOSS_REPORT)) {
+        return ERR_OK;
+    }
+    char what[STORAGE_CONTRADICTION_WHY_SIZE];
+    (void)snprintf(what, sizeof what,
+                   "a start has lost log records after entry %" PRIu64 ", and dropped %" PRIu64
+                   " intact later ones",
+                   report->index_kept, report->records_dropped);
+    return storage_mark_loss(s, what, e);
 }
 
 /* Returns the local WAL's extent as if it were truncated at the checkpoint. A crash may come
@@ -244,7 +252,10 @@ enum err_code storage_open_logs(struct storage *s, struct err *e)
     if (code == ERR_OK && hard->cluster_id != 0 && !is_zero_extent(&control->local_extent)) {
         code = open_log(s, STORAGE_LOCAL, false, e);
     }
-    return code;
+    if (s->has_outdated_log && control_log(control) == CONTROL_LOG_LOCAL) {
+        s->logs[STORAGE_LOCAL].report.loss_found = true; /* new entries reuse the lost LSNs */
+    }
+    return code == ERR_OK ? storage_put_moment(s, e) : code;
 }
 
 /* --- on the log lane --- */

@@ -4,7 +4,6 @@
  * A directory gives up its id in two steps. First its hard state names the id as removed. Then the
  * files are moved and the hard state gets a new id. The next open repeats the second step if a
  * crash has interrupted it. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -186,14 +185,13 @@ enum err_code storage_give_up_history(struct storage *s, const char *why, struct
 
 /* --- the reports that wait for an operator's acknowledgement --- */
 
-enum err_code storage_mark_loss(struct storage *s, const struct wal_report *report, struct err *e)
+enum err_code storage_mark_loss(struct storage *s, const char *what, struct err *e)
 {
     char text[STORAGE_CONTRADICTION_SIZE];
     (void)snprintf(s->loss, sizeof s->loss,
-                   "acknowledged writes may be missing: a start has lost log records after entry "
-                   "%" PRIu64 ", and dropped %" PRIu64 " intact later ones; 'tidemark node "
-                   "acknowledge' on this node clears this report",
-                   report->index_kept, report->records_dropped);
+                   "acknowledged writes may be missing: %s; 'tidemark node acknowledge' on this "
+                   "node clears this report",
+                   what);
     (void)snprintf(text, sizeof text, "%.*s\n", (int)sizeof text - 2, s->loss);
     return io_replace_file(s->io, s->dir, loss_name, bytes_str(text), e);
 }

@@ -30,7 +30,8 @@ struct storage {
     struct storage_log_settings log_settings;
     int recovery_mode; /* enum wal_recovery_mode; -1: as in the control file */
     bool was_clean;
-    struct storage_tail tail;                       /* as found by storage_open() */
+    bool has_outdated_log;    /* and the operator has accepted that (rule A15) */
+    struct storage_tail tail; /* as found by storage_open() */
     char contradiction[STORAGE_CONTRADICTION_SIZE]; /* the text of DIR/contradiction at startup */
     char loss[STORAGE_CONTRADICTION_SIZE];          /* likewise, of DIR/loss */
     struct succession succession;                   /* as storage_open() has left it */
@@ -56,10 +57,13 @@ static inline bool storage_skips_rule(const struct storage *s, enum storage_weak
 
 /* --- storage_check.c --- */
 
-/* Refuses a start before it has written anything (rule A14), or if --wal-level promises more than the
+/* Refuses a start before it has written anything (rules A14, A15), or if --wal-level promises more than the
  * directory does. */
 MUST_CHECK enum err_code storage_check_start(struct storage *s, const struct storage_options *o,
                                              struct err *e);
+
+/* Reads the control file, and repairs none of its copies. */
+MUST_CHECK enum err_code storage_read_control(struct io *io, const char *dir, struct control *out);
 
 /* --- storage_logs.c --- */
 
@@ -69,6 +73,20 @@ MUST_CHECK enum err_code storage_check_local_log(struct storage *s, const struct
                                                  const struct control *control, struct err *e);
 /* Opens the existing logs. A log exists once its segment range is durably recorded. */
 MUST_CHECK enum err_code storage_open_logs(struct storage *s, struct err *e);
+
+/* --- storage_moment.c --- */
+
+/* For a directory without a hard state. Fails if a node has run in it. */
+MUST_CHECK enum err_code storage_check_unused(const struct storage *s, struct err *e);
+/* Fails if the node commits alone, and one of its files is missing or older than another. Sets
+ * *accepts_loss instead if that is the log, and the start's recovery mode allows a loss. */
+MUST_CHECK enum err_code storage_check_moments(const struct storage *s,
+                                               const struct hard_state *hard,
+                                               const struct control *control, bool *accepts_loss,
+                                               struct err *e);
+/* Writes DIR/moment, if the node commits alone. Call it once the position records have a new start
+ * counter. */
+MUST_CHECK enum err_code storage_put_moment(struct storage *s, struct err *e);
 
 /* --- storage_open.c --- */
 
@@ -92,9 +110,6 @@ bool storage_has_given_up(const struct hard_state *h);
 MUST_CHECK enum err_code storage_finish_giving_up(struct storage *s, struct err *e);
 /* Fills s->contradiction and s->loss from their marker files, if those exist. */
 MUST_CHECK enum err_code storage_read_markers(struct storage *s, struct err *e);
-/* Writes DIR/loss durably, and fills s->loss. */
-MUST_CHECK enum err_code storage_mark_loss(struct storage *s, const struct wal_report *report,
-                                           struct err *e);
 
 /* With o->filling, creates the marker file of an unfinished restore or salvage. Otherwise fails if
  * that file exists. */

@@ -18,7 +18,7 @@ static const char *const history_names[] = {
     "control.1",     "hard-state.0", "hard-state.1",  "position.raft",
     "position.wal",  "kept",         "erased",        "scrub",
     "contradiction", "contradicted", "archive-place", "archive-outgoing",
-    "loss",
+    "loss",          "moment",
 };
 
 struct steps {

@@ -50,6 +50,7 @@ static void work_opening(void *context)
         .segment_size_given = c->wal_segment_size_given,
         .recovery_mode = c->recovery_mode_given ? (int)c->recovery_mode : -1,
         .wal_level = c->wal_level_given ? &c->wal_level : NULL,
+        .has_no_peers = !c->cluster,
         .progress = &o->progress,
         .cold_place = &place,
     };

@@ -100,7 +100,7 @@ static const struct metric node_metrics[] = {
      "acknowledge' resets it.",
      OF(contradiction), false},
     {"tidemark_writes_lost", METRICS_GAUGE,
-     "1: a start of this node has dropped log records that no other node has. 'tidemark node "
+     "1: a start or salvage has dropped data that no other node has. 'tidemark node "
      "acknowledge' resets it.",
      OF(writes_lost), false},
     {"tidemark_fenced", METRICS_GAUGE, "1: a recovery has replaced this node's cluster.",

@@ -137,6 +137,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .name = "n1",
         .segment_size = s->options.segment_size == 0 ? 64 * 1024 : s->options.segment_size,
         .recovery_mode = s->options.has_recovery_mode ? (int)s->options.recovery_mode : -1,
+        .has_no_peers = s->options.peer_count == 0,
         .weaken = s->options.weaken_storage,
     };
     if (storage_open(&storage, &s->storage, e) != ERR_OK) {

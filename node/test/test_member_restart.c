@@ -244,12 +244,8 @@ TEST(member_restart, a_node_that_votes_alone_does_not_start_without_its_manifest
     REQUIRE_OK(io_join(path, "/data/tsdb", name, &e));
     solo_crash(&s, false);
     REQUIRE_OK(io_rename(fake_disk_io(s.disk), path, "/data/lost/manifest", &e));
-    solo_start(&s);
-    solo_run(&s, 5000);
-    EXPECT(s.stopped);
-    EXPECT_INT(s.exit_code, 1);
-    EXPECT_CONTAINS(s.reason, "checkpoint 3");
-    solo_crash(&s, false);
+    REQUIRE(!solo_try_start(&s, &e));
+    EXPECT_CONTAINS(e.text, "checkpoint 3");
     REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/data/lost/manifest", path, &e));
     solo_start(&s);
     solo_run(&s, 5000);

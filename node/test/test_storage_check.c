@@ -198,3 +198,65 @@ TEST(storage_check, a_stored_mode_accepts_a_loss_until_it_is_reset)
         EXPECT(!starts_after(version, "point_in_time_recovery", true));
     }
 }
+
+/* --- files of different moments (safety-rules.md A15) --- */
+
+static bool starts_without_position(unsigned level, unsigned weaken)
+{
+    struct solo s;
+    struct err e;
+    solo_open(&s, (struct solo_options){.wal_level = level, .weaken_storage = weaken});
+    solo_run(&s, START_MS);
+    solo_fill(&s, CHECKED_ROWS);
+    solo_crash(&s, false);
+    solo_start(&s);
+    solo_crash(&s, false);
+    fake_disk_remove(s.disk,
+                     level == WAL_LEVEL_BYRL ? "/data/position.raft" : "/data/position.wal");
+    bool starts = solo_try_start(&s, &e);
+    solo_close(&s);
+    return starts;
+}
+
+TEST(storage_check, a15_a_log_needs_its_position_record)
+{
+    for (unsigned level = WAL_LEVEL_OFF; level <= WAL_LEVEL_BYRL; level++) {
+        test_context("level %u", level);
+        EXPECT(!starts_without_position(level, 0));
+        EXPECT(SUCCESSION_CAN_WEAKEN == 0 ||
+               starts_without_position(level, STORAGE_WEAKEN_MOMENTS));
+    }
+}
+
+/* Each interrupted start may raise the counter of the hard state and no other. */
+TEST(storage_check, a15_no_run_of_interrupted_starts_is_refused)
+{
+    static const unsigned levels[] = {WAL_LEVEL_SYNC, WAL_LEVEL_BYRL};
+    for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
+        struct solo s;
+        struct err e;
+        struct random random = random_seeded(i + 1);
+        solo_open(&s, (struct solo_options){.wal_level = levels[i]});
+        solo_run(&s, START_MS);
+        solo_fill(&s, CHECKED_ROWS);
+        bool starts = false;
+        for (uint64_t calls = 0; !starts; calls++) {
+            test_context("level %u, %u calls", levels[i], (unsigned)calls);
+            solo_crash(&s, false);
+            for (unsigned repeat = 0; repeat < 2 && !starts; repeat++) {
+                fake_disk_stop_after(s.disk, calls);
+                starts = solo_try_start(&s, &e);
+                if (starts) {
+                    solo_crash(&s, false);
+                }
+                fake_disk_power_fail(s.disk, &random);
+                fake_disk_clear_faults(s.disk);
+            }
+            solo_start(&s);
+        }
+        solo_run(&s, START_MS);
+        EXPECT_INT(solo_count(&s), CHECKED_ROWS);
+        EXPECT(!member_status(s.member).has_loss);
+        solo_close(&s);
+    }
+}

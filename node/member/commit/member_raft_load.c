@@ -381,7 +381,11 @@ void member_raft_try_start(struct member *m)
     free_loaded(m);
     m->loader.gate_ready = false;
     if (code != ERR_OK) {
-        member_fail(m, "cannot start from the Raft log: %s", e.text);
+        member_fail(
+            m,
+            "cannot start from the Raft log: %s; put the current files back, or else in a cluster "
+            "start this node with an empty directory, and otherwise run 'tidemarkd salvage'",
+            e.text);
         return;
     }
     member_set_state(m, MEMBER_RUNNING);

@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "base/backoff.h"
+#include "node/disk/sole_voter.h"
 #include "node/member/member_internal.h"
 #include "node/member/repair/member_fetch.h"
 #include "tsdb/repair/part_rebuild.h"
@@ -105,20 +106,7 @@ bool member_has_others(const struct member *m)
  * a standby may lag. */
 bool member_is_sole_voter(const struct member *m)
 {
-    const struct hard_state_blob *blobs[] = {&member_hard(m)->committed, &member_hard(m)->pending};
-    size_t known = 0;
-    size_t alone = 0;
-    for (size_t i = 0; i < 2; i++) {
-        struct configuration c;
-        if (blobs[i]->index != 0 && configuration_decode(hard_state_blob_bytes(blobs[i]),
-                                                         blobs[i]->index, &c, NULL) == ERR_OK) {
-            const struct server *self = configuration_find(&c, member_hard(m)->directory_id);
-            bool votes = self != NULL && self->role == SERVER_VOTER;
-            known++;
-            alone += votes && configuration_voters(&c) == 1 ? 1 : 0;
-        }
-    }
-    return known > 0 && alone == known;
+    return sole_voter_is_self(member_hard(m));
 }
 
 static const char *part_of(const struct part_repair *r)
