@@ -122,3 +122,4 @@ class GuestTest(unittest.TestCase):
     """All tests share one running guest, in which main.py has installed the package."""
 
     guest: Guest
+    programs: pathlib.Path  # those of the package, for clients on the host

@@ -6,11 +6,13 @@
 
 import pathlib
 import signal
+import subprocess
 import sys
 import tempfile
 import unittest
 
 import power_cuts
+import protocol_cuts
 import units
 from guest import PACKAGE, Guest, GuestTest
 from nodes import Failure
@@ -29,14 +31,18 @@ def main(image: str, package: str, *names: str) -> int:
         signal.signal(number, signal.default_int_handler)
     loader = unittest.TestLoader()
     loader.testNamePatterns = [f"*{name}*" for name in names] or None
-    suite = unittest.TestSuite(map(loader.loadTestsFromModule, (units, power_cuts)))
+    suite = unittest.TestSuite(map(loader.loadTestsFromModule, (units, power_cuts, protocol_cuts)))
     if suite.countTestCases() == 0:
         print(f"test-machine: no test has {' or '.join(names)} in its name", file=sys.stderr)
         return 2
     with tempfile.TemporaryDirectory(prefix="tidemark-machine-") as folder:
         guest = GuestTest.guest = Guest(
-            pathlib.Path(image), pathlib.Path(folder), [node.name for node in power_cuts.NODES],
-            [node.port for node in power_cuts.NODES])
+            pathlib.Path(image), pathlib.Path(folder),
+            [*(node.name for node in power_cuts.NODES), *protocol_cuts.PORTS],
+            [*(node.port for node in power_cuts.NODES),
+             *(port for ports in protocol_cuts.PORTS.values() for port in ports)])
+        subprocess.run(["dpkg-deb", "--extract", package, f"{folder}/package"], check=True)
+        GuestTest.programs = pathlib.Path(folder, "package/usr/bin")
         try:
             guest.boot()
             guest.write(PACKAGE, pathlib.Path(package).read_bytes())

@@ -8,7 +8,7 @@ a period of only inserts. The second comes during DDL and checkpoints, on the re
 import itertools
 from typing import NamedTuple
 
-from guest import GuestTest, wait
+from guest import Guest, GuestTest, wait
 from ledger import Ledger, Outcome
 
 LOAD_SECONDS = 10
@@ -17,8 +17,9 @@ FLUSH_SECONDS = 2
 # A node syncs its log after 50 ms without a write, which would hide a missing sync. One insert
 # takes longer on the emulated processor, so the nodes that sync each commit get a slow clock.
 SLOW_CLOCK_LEVELS = ("sync", "byrl")
+SLOW_CLOCK_RATE = 0.02
 SLOW_CLOCK = ("Environment=LD_PRELOAD=/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1 "
-              '"FAKETIME=+0 x0.02" FAKETIME_FORCE_MONOTONIC_FIX=0')
+              '"FAKETIME=+0 x{rate}" FAKETIME_FORCE_MONOTONIC_FIX=0')
 
 
 class Node(NamedTuple):
@@ -42,6 +43,29 @@ def is_allowed(outcome: Outcome, level: str) -> bool:
     return level == "off" or outcome.lost == 0
 
 
+def install_node(guest: Guest, name: str, flags: str, clock_rate: float | None) -> None:
+    """Makes a copy of the package's unit, which does not hide a failure by restarting."""
+    flags = f"--data-dir=/var/lib/tidemark/{name}/data {flags}"
+    clock = "" if clock_rate is None else SLOW_CLOCK.format(rate=clock_rate)
+    guest.run(f"""
+        mkfs.ext4 -q /dev/disk/by-id/virtio-{name}
+        sed 's|^ExecStart=.*|& {flags}|; s|^Restart=.*|{clock}|' \
+            /lib/systemd/system/tidemark.service >/etc/systemd/system/tidemark-{name}.service""")
+
+
+def start_nodes(guest: Guest, nodes: list[str]) -> None:
+    names = ",".join(nodes)
+    guest.run(f"""
+        # The kernel's periodic writeback would hide a missing sync.
+        echo 0 >/proc/sys/vm/dirty_writeback_centisecs
+        udevadm settle
+        for name in {{{names}}}; do
+            mount --mkdir /dev/disk/by-id/virtio-$name /var/lib/tidemark/$name
+            chown tidemark: /var/lib/tidemark/$name
+        done
+        systemctl start tidemark-{{{names}}}""")
+
+
 class PowerCuts(GuestTest):
     cuts: list[dict[Node, Outcome]]
 
@@ -50,7 +74,7 @@ class PowerCuts(GuestTest):
         for node in NODES:
             cls.install(node)
         cls.guest.run("systemctl daemon-reload; sync")
-        cls.start_nodes()
+        start_nodes(cls.guest, [node.name for node in NODES])
         for node in NODES:
             # A scheduled checkpoint would hide a missing sync.
             cls.change_setting(node, "ts.wal.checkpoint_interval", "1h")
@@ -60,35 +84,17 @@ class PowerCuts(GuestTest):
 
     @classmethod
     def install(cls, node: Node) -> None:
-        """Makes a copy of the package's unit, which does not hide a failure by restarting."""
-        flags = (f"--data-dir=/var/lib/tidemark/{node.name}/data --wal-level={node.level} "
+        flags = (f"--wal-level={node.level} "
                  f"--wal-segment-size=4MiB --listen-sql=0.0.0.0:{node.port} --listen-http=off "
                  f"--listen-client=127.0.0.1:{node.port + 1} "
                  f"--listen-peer=127.0.0.1:{node.port + 2} --insecure")
-        clock = SLOW_CLOCK if node.level in SLOW_CLOCK_LEVELS else ""
-        cls.guest.run(f"""
-            mkfs.ext4 -q /dev/disk/by-id/virtio-{node.name}
-            sed 's|^ExecStart=.*|& {flags}|; s|^Restart=.*|{clock}|' \
-                /lib/systemd/system/tidemark.service \
-                >/etc/systemd/system/tidemark-{node.name}.service""")
+        install_node(cls.guest, node.name, flags,
+                     SLOW_CLOCK_RATE if node.level in SLOW_CLOCK_LEVELS else None)
 
     @classmethod
     def change_setting(cls, node: Node, name: str, value: str) -> None:
         cls.guest.run(f"tidemark settings set {name} {value} --timeout 2m "
                       f"--endpoints 127.0.0.1:{node.port + 1}")
-
-    @classmethod
-    def start_nodes(cls) -> None:
-        names = ",".join(node.name for node in NODES)
-        cls.guest.run(f"""
-            # The kernel's periodic writeback would hide a missing sync.
-            echo 0 >/proc/sys/vm/dirty_writeback_centisecs
-            udevadm settle
-            for name in {{{names}}}; do
-                mount --mkdir /dev/disk/by-id/virtio-$name /var/lib/tidemark/$name
-                chown tidemark: /var/lib/tidemark/$name
-            done
-            systemctl start tidemark-{{{names}}}""")
 
     @classmethod
     def cut(cls, name: str, keep_maintaining: bool) -> dict[Node, Outcome]:
@@ -105,7 +111,7 @@ class PowerCuts(GuestTest):
         for ledger in ledgers.values():
             ledger.join()
         cls.guest.boot()
-        cls.start_nodes()
+        start_nodes(cls.guest, [node.name for node in NODES])
         outcomes = {node: ledger.compare() for node, ledger in ledgers.items()}
         for node, outcome in outcomes.items():
             print(f"cut during {name}: {node.name} lost {outcome.lost} of {outcome.acknowledged} "
