@@ -22,3 +22,24 @@ tidemark_test(NAME membership LABEL sim CUNIT TIMEOUT 1200 DEPS node
     SOURCES test/membership/test_membership.c test/membership/world.c test/membership/directory.c
         test/membership/raft.c test/membership/steps.c test/membership/oracle.c)
 set_property(TEST unit.node.storage_trace APPEND PROPERTY LABELS slow)
+
+# The SQL scripts (query/sql/test/scripts/README.md).
+tidemark_test_executable(script_node PLAIN test/script_node.c node_solo)
+set(play "${CMAKE_SOURCE_DIR}/scripts/sql-script")
+set(script_node "$<TARGET_FILE:script_node>")
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+    set(script_node "${TIDEMARK_TEST_PROGRAMS}/script_node")
+endif()
+file(GLOB scripts CONFIGURE_DEPENDS "${CMAKE_SOURCE_DIR}/query/sql/test/scripts/*.sql")
+foreach(script ${scripts})
+    cmake_path(GET script STEM name)
+    tidemark_add_ctest(scenario.node.sql.${name} scenario 300
+        "${play}" --node "${script_node}" "${script}")
+endforeach()
+tidemark_add_ctest(scenario.node.sql_runner scenario 300
+    "${CMAKE_SOURCE_DIR}/scripts/tests/test-sql-script" "${script_node}" OnTidemark)
+if(NOT TIDEMARK_SANITIZE AND NOT CMAKE_CROSSCOMPILING)
+    tidemark_add_ctest(scenario.node.sql_on_postgres slow 600 "${play}" --postgres ${scripts})
+    tidemark_add_ctest(scenario.node.sql_runner_on_postgres slow 300
+        "${CMAKE_SOURCE_DIR}/scripts/tests/test-sql-script" "${script_node}" OnPostgres)
+endif()
