@@ -25,10 +25,9 @@ def from_comparison():
 
 
 def from_recorded_answers():
-    files = sorted(ROOT.glob("query/sql/test/answers/*.txt"))
-    pairs = (line.split(" ==> ") for line in lines_of(*files))
-    return [pair[0] if pair[0].startswith(("SELECT ", "WITH ")) else f"SELECT {pair[0]}"
-            for pair in pairs if len(pair) == 2 and not pair[1].startswith("ERROR")]
+    files = sorted(ROOT.glob("query/sql/test/scripts/*.sql"))
+    return [line.split(" ==> ")[0] for line in lines_of(*files)
+            if re.match("(SELECT|WITH) .* ==> TYPES ", line)]
 
 
 def from_unit_tests():

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* time_bucket(), which PostgreSQL lacks. answers/times.txt has date_bin() and date_trunc(). */
+/* time_bucket(), which PostgreSQL lacks. scripts/times.sql has date_bin() and date_trunc(). */
 #include "sql/functions/time/sql_bucket.h"
 
 #include <inttypes.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What answers/json.txt cannot show: limits, and what is not supported. */
+/* What scripts/json.sql cannot show: limits, and what is not supported. */
 #include "sql/test/sql_fixture.h"
 
 TEST(sql_json, nesting_has_a_limit)

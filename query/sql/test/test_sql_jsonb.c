@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What answers/jsonb.txt cannot show: limits, and what is not supported. */
+/* What scripts/jsonb.sql cannot show: limits, and what is not supported. */
 #include "sql/test/sql_fixture.h"
 
 TEST(sql_jsonb, no_function_makes_a_value_of_too_many_levels)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Results near the limits of numeric, where PostgreSQL has more room. See answers/numbers.txt. */
+/* Results near the limits of numeric, where PostgreSQL has more room. See scripts/numbers.sql. */
 #include "sql/test/sql_fixture.h"
 
 TEST(sql_numeric_power, a_result_with_too_many_digits_is_refused)

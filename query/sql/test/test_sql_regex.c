@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The limits of regular expressions. answers/patterns.txt has their meaning. */
+/* The limits of regular expressions. scripts/patterns.sql has their meaning. */
 #include "sql/functions/text/sql_chars.h"
 #include "sql/functions/text/sql_regex.h"
 #include "sql/test/sql_fixture.h"

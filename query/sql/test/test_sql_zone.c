@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers/times.txt compares more zones with PostgreSQL. */
+/* scripts/times.sql compares more zones with PostgreSQL. */
 #include "sql/types/sql_zone.h"
 
 #include "sql/test/sql_fixture.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* answers/queries.txt has the cases without tables. */
+/* scripts/queries.sql has the cases without tables. */
 #include "sql/test/tables_fixture.h"
 
 TEST(with_order, a_part_of_a_recursive_clause_reads_later_parts)
