@@ -37,7 +37,13 @@
 #include "tsdb/access/access_limits.h"
 #include "tsdb/rollup/rollup_status.h"
 
-enum { CONNECTIONS_MAX = 32, STEP_MS = 5, WAIT_MS_MAX = 60 * 1000, REFRESH_TURNS_MAX = 10000 };
+enum {
+    CONNECTIONS_MAX = 32,
+    STEP_MS = 5,
+    PATIENCE_MS = 100, /* a statement that pauses for longer may be waiting for a refresh */
+    WAIT_MS_MAX = 60 * 1000,
+    REFRESH_TURNS_MAX = 1000,
+};
 
 static const int64_t start_ms = INT64_C(1704164645000); /* 2024-01-02 03:04:05 UTC */
 
@@ -269,13 +275,33 @@ static void settle(void)
     }
 }
 
+/* False: some buckets cannot be computed. */
+static bool refresh(void)
+{
+    struct member *m = node.solo.member;
+    for (size_t turns = 0; turns < REFRESH_TURNS_MAX; turns++) {
+        struct rollup_work work = tsdb_rollup_work(m->db, member_trusted_time_ms(m));
+        if (!work.advances && !work.refreshes) {
+            return true;
+        }
+        m->rollups.poll_ms = m->rollups.advance_ms = m->rollups.resume_ms = 0;
+        member_rollups_tick(m);
+        settle();
+    }
+    return false;
+}
+
 static void await(struct connection *c, bool stops_at_lock, struct buf *out)
 {
+    bool can_refresh = true;
     settle();
     for (uint64_t ms = 0; c->task != NULL && ms < WAIT_MS_MAX; ms += STEP_MS) {
         if (stops_at_lock && c->channel.state == CHANNEL_ASKED &&
             c->channel.request->kind == SQL_REQUEST_LOCK) {
             break;
+        }
+        if (can_refresh && ms >= PATIENCE_MS && c->channel.state == CHANNEL_IDLE) {
+            can_refresh = refresh();
         }
         pass_time(STEP_MS);
         settle();
@@ -286,21 +312,6 @@ static void await(struct connection *c, bool stops_at_lock, struct buf *out)
         buf_put_bytes(out, buf_bytes(&c->output));
         buf_reset(&c->output);
     }
-}
-
-static void refresh(struct buf *out)
-{
-    struct member *m = node.solo.member;
-    for (size_t turns = 0; turns < REFRESH_TURNS_MAX; turns++) {
-        struct rollup_work work = tsdb_rollup_work(m->db, member_trusted_time_ms(m));
-        if (!work.advances && !work.refreshes) {
-            return;
-        }
-        m->rollups.poll_ms = m->rollups.advance_ms = m->rollups.resume_ms = 0;
-        member_rollups_tick(m);
-        settle();
-    }
-    put(out, 'M', "ERROR XX000 the refresh does not end");
 }
 
 /* --- requests --- */
@@ -414,7 +425,9 @@ static void serve(const char *verb, size_t number, char *const *arguments, struc
     } else if (strcmp(verb, "advance") == 0) {
         pass_time(strtoull(arguments[0], NULL, 10));
     } else if (strcmp(verb, "refresh") == 0) {
-        refresh(out);
+        if (!refresh()) {
+            put(out, 'M', "ERROR XX000 the refresh does not end");
+        }
     } else if (strcmp(verb, "expire") == 0) {
         node.solo.member->retention.next_ms = 0;
         member_retention_tick(node.solo.member);

@@ -10,7 +10,8 @@ from testbed.script_servers import Mismatch, Outcome, Server
 
 ARROW = re.compile(r"\s*==>\s*")
 KEYWORD = re.compile(r"((?:NO )?(?:ERROR|WARNING|NOTICE|MATCH)|NO ROWS|TYPES|TAG|BLOCKS|UNORDERED"
-                     r"|SAVE|SAME|\?)(?: (.*))?", re.DOTALL)
+                     r"|MAY WARN|SAVE|SAME|\?)(?: (.*))?", re.DOTALL)
+FLAGS = re.DOTALL | re.MULTILINE  # of the patterns in expectations
 UNITS_MS = {"millisecond": 1, "second": 1000, "minute": 60000, "hour": 3600000, "day": 86400000}
 
 
@@ -90,15 +91,20 @@ def compare(what: str, wanted: list[str], got: list[str]) -> None:
         raise Mismatch("\n".join([f"other {what} (- expected, + actual):", *lines]))
 
 
-def check_texts(kind: str, texts: list[str], wanted: dict[str, list[str]]) -> None:
+def check_texts(kind: str, texts: list[str], wanted: dict[str, list[str]]) -> dict[str, str]:
+    """Returns the named groups of the patterns."""
+    groups = {}
     for pattern in wanted.get(kind, []):
         search = rf"\A{pattern[:5]}.*(?:{pattern[6:]})" if kind == "ERROR" else pattern
-        if not any(re.search(search, text, re.DOTALL) for text in texts):
+        matches = [found for text in texts if (found := re.search(search, text, FLAGS))]
+        if not matches:
             raise Mismatch(f"expected {kind} {pattern}\nactual: " + ("\n".join(texts) or "none"))
+        groups.update(matches[0].groupdict(""))
     for pattern in wanted.get(f"NO {kind}", []):
         for text in texts:
-            if re.search(pattern, text, re.DOTALL):
+            if re.search(pattern, text, FLAGS):
                 raise Mismatch(f"unexpected {kind} {text}")
+    return groups
 
 
 class Player:
@@ -231,16 +237,16 @@ class Player:
             raise Mismatch("ERROR needs a SQLSTATE")
         if "ERROR" not in wanted:
             wanted["NO ERROR"] = [""]
-        if not wanted.keys() & {"WARNING", "NO WARNING", "SAVE", "SAME"}:
+        if not wanted.keys() & {"ERROR", "WARNING", "NO WARNING", "MAY WARN", "SAVE", "SAME"}:
             wanted["NO WARNING"] = [""]
         for severity in "ERROR", "WARNING", "NOTICE":
-            check_texts(severity, reports_of(outcome, severity), wanted)
+            self.values |= check_texts(severity, reports_of(outcome, severity), wanted)
         rows, wanted_rows = rows_of(outcome), wanted.get("row", [])
         if "UNORDERED" in wanted:
             rows, wanted_rows = sorted(rows), sorted(wanted_rows)
         if wanted_rows or "NO ROWS" in wanted:
             compare("rows", wanted_rows, rows)
-        check_texts("MATCH", ["\n".join(rows)], wanted)
+        self.values |= check_texts("MATCH", ["\n".join(rows)], wanted)
         types = ", ".join(outcome.types)
         compare("types", wanted.get("TYPES", [types]), [types])
         compare("tags", wanted.get("TAG", outcome.tags), outcome.tags)
