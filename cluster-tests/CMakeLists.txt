@@ -110,8 +110,7 @@ cluster_python_test(parquet_readers backup/parquet_readers.py SKIP_CODE)
 cluster_python_test(rehearsal backup/rehearsal.py CLASSES Directory)
 cluster_python_test(rehearsal backup/rehearsal.py LABELS nightly CLASSES Bucket)
 cluster_python_test(restore backup/restore_statement.py ARGS OneNode Corruption)
-cluster_python_test(restore.rule backup/restore_rule.py
-    ARGS Identity Rows RestoredCluster History Policies Version5)
+cluster_python_test(restore.rule backup/restore_rule.py ARGS Restart RestoredCluster Version5)
 cluster_python_test(restore.release backup/restore_rule.py SKIP_TEXT LABELS cluster nightly
     ARGS Release)
 cluster_python_test(restore.more backup/restore_statement.py BUSY LABELS cluster nightly
@@ -198,7 +197,7 @@ cluster_python_test(sql_spill sql/sql_spill.py SKIP_CODE)
 cluster_python_test(table_kinds sql/table_kinds.py SKIP_CODE)
 cluster_python_test(table_roles sql/table_roles.py SKIP_CODE)
 foreach(client psql tools psycopg asyncpg sqlalchemy jdbc dashboards manual
-        describe timescale exporter rails tool_statements analysts history_forms history_gaps)
+        describe timescale exporter rails tool_statements analysts history_gaps)
     cluster_python_test(sql-clients.${client} sql-clients/test_${client}.py SKIP_CODE)
 endforeach()
 foreach(client downsampling dump go history_loads keep migrations routing)

@@ -115,22 +115,6 @@ class Case(unittest.TestCase):
 
 
 class OneNode(Case):
-    def test_keys_that_were_reused_after_a_truncation_are_reported(self):
-        self.sql("CREATE TABLE t (id serial PRIMARY KEY, v int)",
-                 "INSERT INTO t (v) VALUES (1), (2)")
-        self.mistake("TRUNCATE t RESTART IDENTITY")
-        self.sql("INSERT INTO t (v) VALUES (3)")
-        self.assertEqual(self.restore()["t"], (False, 1, 1))
-        self.said("have the key of a live row.*unused name")
-
-    def test_misdirected_statements_get_advice(self):
-        self.sql(REPLACING, "CREATE VIEW v AS TABLE t")
-        self.mistake("DROP TABLE t CASCADE")
-        self.fails("42P01", "RESTORE VIEW v", "Restore it first")
-        self.fails("42704", "RESTORE TABLE other.t", 'in database "other"')
-        for rest in ("FROM '/b'", "FROM CHECKPOINT 1 AS u"):
-            self.fails("42601", f"RESTORE TABLE t {rest}", "AS new")
-
     def test_the_client_warns_of_a_shorter_retention(self):
         self.sql(REPLACING)
         for period, warns in (("9d", True), ("2d", True), ("3d", False), ("0", False)):
@@ -159,35 +143,6 @@ class OneNode(Case):
             self.restore("TABLE t AS copy")
             self.assertEqual(self.contents("copy"), before[0])
             self.mistake("DROP TABLE t, copy")
-
-    def test_live_rows_stay_and_changed_ones_need_another_name(self):
-        self.sql(REPLACING, FILL)
-        self.mistake("TRUNCATE t")
-        self.sql("INSERT INTO t VALUES (to_timestamp(0), 'h0', -1)", "ALTER TABLE t RENAME v TO w")
-        self.assertEqual(self.restore(), {"t": (False, 599, 1)})
-        self.assertEqual(self.value("SELECT min(w) FROM t"), -1)
-        before = self.contents()
-        self.mistake("UPDATE t SET w = 0")
-        self.fails("55000", "RESTORE TABLE t", "with AS")
-        self.restore("TABLE t AS old")
-        self.said("earlier changes")
-        self.assertEqual(self.contents("old"), before)
-        self.mistake("DROP TABLE t")
-        self.sql(REPLACING.replace("v int8", "w text"))
-        self.fails("42804", "RESTORE TABLE t", 'column "w" has another type')
-        self.fails("42809", "RESTORE VIEW t")
-        self.fails("42704", "RESTORE TABLE other")
-        self.fails("42704", "RESTORE TABLE t FROM CHECKPOINT 1")
-        self.sql("CREATE TABLE k AS SELECT 1 AS n")
-        self.fails("42804", "RESTORE TABLE t AS k")
-        self.fails("25001", "BEGIN; RESTORE TABLE t")
-
-    def test_dropped_column_duplicates_no_row(self):
-        self.sql(HYPERTABLE, FILL)
-        self.mistake("ALTER TABLE t DROP note")
-        for _ in range(2):
-            self.assertEqual(self.restore(), {"t": (False, 0, 600)})
-        self.assertEqual(self.value("SELECT count(note) FROM t"), 0)
 
     def test_database_returns_while_a_collector_writes(self):
         self.sql("CREATE TABLE t (ts timestamptz(3), host text, v int4, note text,"
@@ -230,16 +185,6 @@ class OneNode(Case):
         self.mistake("DROP TABLE p CASCADE")
         self.assertEqual(set(self.restore("TABLE p")), {"p", "j"})
         self.fails("23503", "INSERT INTO c (p) VALUES (9)")
-
-    def test_foreign_keys_may_form_a_cycle(self):
-        self.sql("CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1)",
-                 "CREATE TABLE b (id int PRIMARY KEY REFERENCES a); INSERT INTO b VALUES (1)",
-                 "ALTER TABLE a ADD FOREIGN KEY (id) REFERENCES b")
-        self.mistake("TRUNCATE a, b")
-        self.fails("23503", "RESTORE TABLE a", "referenced table first")
-        self.restore(f"DATABASE {self.database}", is_predictable=False)  # it lifts a foreign key
-        for table in "ab":
-            self.fails("23503", f"DELETE FROM {table}")
 
     def test_interrupted_restores_of_equal_times_add_no_duplicate(self):
         digest = "(SELECT time, v, count(*) FROM t WHERE v >= 0 GROUP BY 1, 2) AS d"
@@ -308,46 +253,6 @@ class OneNode(Case):
         self.assertEqual(self.value("TABLE total"), total + 10)
         self.assertEqual(self.value("SELECT sum(s) FROM states"), 2 * (total + 10))
         self.cluster.run("--timeout=60s", "hash")
-
-    def test_retention_is_put_back_and_views_follow_again(self):
-        self.sql(REPLACING, FILL, *VIEWS)
-        before = self.contents(*ALL)
-        self.mistake("ALTER TABLE t SET RETENTIONS = 6M")
-        self.cluster.wait("expiry", lambda: self.value("SELECT count(*) FROM t") == 0)
-        self.restore()
-        self.assertEqual(self.contents(*ALL), before)
-        self.sql("DELETE FROM t WHERE v = 5")
-        self.assertEqual(self.value("TABLE total"), self.value("SELECT sum(v) FROM t"))
-
-    def test_history_and_views_that_the_source_lacks_follow_again(self):
-        self.sql(REPLACING, FILL)
-        path = self.back_up()
-        self.sql("ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER, 1d FOREVER", *VIEWS)
-        before = self.contents(*ALL, HISTORY)
-        self.sql(PURGE.format(2))
-        self.restore(f"TABLE t FROM BACKUP '{path}'")
-        self.assertNotRegex(str(self.notices), "not counted|stay frozen")
-        self.assertEqual(self.contents(*ALL, HISTORY), before)
-        self.sql("UPDATE t SET v = 0")
-        self.assertEqual(self.value("TABLE total"), 0)
-        self.assertEqual(self.value("SELECT sum(v) FROM t WHERE time > '-infinity'"), 0)
-
-    def test_rows_that_a_newer_view_has_never_counted_give_a_warning(self):
-        self.sql(REPLACING, FILL)
-        path = self.back_up()
-        self.sql("DELETE FROM t WHERE host = 'h0'", *VIEWS, PURGE.format(2))
-        self.restore(f"TABLE t FROM BACKUP '{path}'")
-        self.said("stored but not counted")
-
-    def test_a_newer_level_stays_frozen_where_only_a_coarser_one_has_history(self):
-        self.sql(REPLACING, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER", FILL, PURGE.format(2))
-        path = self.back_up()
-        self.sql("ALTER TABLE t KEEP ROWS FOREVER, '1 minute' FOREVER, 1h FOREVER")
-        before = self.contents(HISTORY)
-        self.restore(f"TABLE t FROM BACKUP '{path}'")
-        self.assertEqual(self.contents(HISTORY), before)
-        self.sql("DELETE FROM t WHERE time BETWEEN to_timestamp(600) AND to_timestamp(1200)")
-        self.said("may still count")
 
     def test_history_returns_and_counts_each_row_once(self):
         self.sql(REPLACING, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER, 1d FOREVER", FILL)

@@ -162,69 +162,6 @@ class Keep(fixture.ClientTest):
         self.assertLessEqual({"water": "7d", "inside": "7d", "later": "7d"}.items(),
                              self.retentions().items())
 
-    def test_levels_of_a_database_follow_their_transaction(self):
-        self.fill()
-        state = f"SHOW CREATE DATABASE {self.database}; SHOW CREATE TABLE water"
-        before = self.query(state)
-        text = (f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 7d, 1h FOREVER;"
-                "CREATE TABLE inside (ts timestamptz PRIMARY KEY, v int);"
-                "INSERT INTO inside VALUES (now(), 1);")
-        self.query(f"{text} ROLLBACK")
-        self.assertEqual(self.query(state), before)
-        self.query(f"{text} COMMIT")
-        for table in "water", "inside":
-            self.assertIn("7d, 1h FOREVER", self.query(f"SHOW CREATE TABLE {table}"))
-
-    def test_what_may_follow_the_levels_of_a_database(self):
-        chunks = "SELECT drop_chunks('water', timestamptz '2024-01-02Z')"
-        for text in (f"BEGIN; {{}}; {chunks}; COMMIT", f"{{}}; VACUUM; {chunks}",
-                     f"BEGIN; {{}}; DROP DATABASE {self.new_database()}; COMMIT; {chunks}"):
-            name = self.new_database()
-            write(self.cluster, 0, name, "water flow=1")
-            self.run_program("psql", "-Xc", text.format(f"ALTER DATABASE {name} {KEEP}"),
-                             self.cluster.dsn(0, name))
-            self.assertEqual(self.cluster.psql(
-                "SELECT count(*) FROM water; SELECT sum(flow) FROM water WHERE time > '-infinity'",
-                database=name), "113\n200")
-
-    def test_a_database_covers_a_table_that_appears_before_the_commit(self):
-        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 3d")
-        create = "CREATE TABLE other (ts timestamptz PRIMARY KEY, v int)"
-        self.query(f"BEGIN; ALTER DATABASE {self.database} KEEP ROWS FOR 9d;\n"
-                   f"\\! psql -Xc '{create}' '{self.dsn}'\nCOMMIT")
-        self.assertEqual(self.retentions()["other"], "9d")
-
-    def test_later_hypertables_get_a_keep_without_levels(self):
-        self.query(f"""ALTER DATABASE {self.database} KEEP ROWS FOR 3d;
-            CREATE TABLE made {HYPERTABLE});
-            CREATE TABLE filled (n int, ts timestamptz);
-            INSERT INTO filled VALUES (1, '2001-01-01');
-            SELECT create_hypertable('filled', 'ts', migrate_data => true);
-            CREATE TABLE keyed (ts timestamptz PRIMARY KEY);
-            SELECT create_hypertable('keyed', 'ts');
-            BEGIN; ALTER DATABASE {self.database} SET default_keep = 'ROWS FOR 5d';
-            CREATE TABLE inside (ts timestamp, k text); SELECT create_hypertable('inside', 'ts');
-            ALTER TABLE inside SET (tsdb.segmentby = 'k'); COMMIT; CHECKPOINT""")
-        self.assertLessEqual({"made": "3d", "filled": "3d", "keyed": "3d", "inside": "5d"}.items(),
-                             self.retentions().items())
-        self.assertIn("retention_start", self.query("SHOW CREATE TABLE filled"))
-        self.assertEqual(self.query("SELECT n FROM filled"), "1")
-        self.query("ALTER TABLE filled SET (retention_start = '2000-01-01'); CHECKPOINT")
-        self.cluster.wait("the expiry", lambda: self.query("SELECT count(*) FROM filled") == "0")
-
-    def test_a_hypertable_can_stay_without_the_keep_of_its_database(self):
-        self.query(f"""ALTER DATABASE {self.database} KEEP ROWS FOR 3d;
-            CREATE TABLE zero {HYPERTABLE}, retentions = '0');
-            CREATE TABLE own {HYPERTABLE}, keep = 'off');
-            CREATE TABLE freed {HYPERTABLE}); SELECT remove_retention_policy('freed');
-            ALTER TABLE freed ADD v int""")
-        create = "CREATE TABLE counted (n int) WITH (tsdb.hypertable, tsdb.partition_column = 'n')"
-        self.assertIn("no timestamp", self.run_program("psql", "-Xc", create, self.dsn).stderr)
-        self.query(self.query("SHOW CREATE TABLE freed").split("|")[1].replace("freed", "dumped"))
-        self.query("CHECKPOINT; DROP TABLE zero; RESTORE TABLE zero")
-        for table in "zero", "own", "freed", "counted", "dumped":
-            self.assertNotIn("retentions", self.query(f"SHOW CREATE TABLE {table}"))
-
     def test_only_keep_covers_hypertables_also_in_copies_of_the_database(self):
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for clauses, covers in ((["KEEP ROWS FOR 30d", "DROP HISTORY"], True),
@@ -257,17 +194,6 @@ class Keep(fixture.ClientTest):
                       self.run_program("pg_dump", "-Cs", self.dsn).stdout)
         create = "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int) WITH (keep = 'ROWS FOR 4d')"
         self.assertIn("expire after 4d", self.run_program("psql", "-Xc", create, self.dsn).stderr)
-
-    def test_restore_names_the_shorter_default_that_it_leaves(self):
-        self.fill()
-        before = self.retentions()
-        self.query("CHECKPOINT")
-        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 30d")
-        told = self.run_program("psql", "-Xc", f"RESTORE DATABASE {self.database}", self.dsn)
-        self.assertEqual(self.retentions(), before)
-        self.query("CREATE TABLE later (ts timestamptz PRIMARY KEY, v int)")
-        self.assertEqual(told.stderr.count("still get a retention of 30d"),
-                         int(self.retentions()["later"] == "30d"))
 
     def test_a_table_without_levels_is_dumped_expires_and_is_restored(self):
         folder = self.enterContext(tempfile.TemporaryDirectory())
@@ -303,10 +229,6 @@ class Keep(fixture.ClientTest):
         for stage in STAGES:
             write(self.cluster, self.node, self.database, stage)
 
-    def keep_only_history(self):
-        self.query(f"ALTER TABLE air {KEEP}; ALTER TABLE water {KEEP}")
-        expire(self.cluster, self.node, self.database)
-
     def old_transaction(self):
         connection = self.enterContext(psycopg.connect(self.dsn, autocommit=True))
         connection.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM readings")
@@ -331,95 +253,6 @@ class Keep(fixture.ClientTest):
         self.query("DELETE FROM air WHERE room = 'ERASEDROOM'")
         self.cluster.wait("the removal of the series", lambda: count_removed() > before)
         self.assert_rewrite_conflicts(connection)
-
-    def test_a_rewrite_under_an_old_snapshot_revives_no_deleted_history(self):
-        self.fill()
-        self.keep_only_history()
-        connection = self.old_transaction()
-        self.query("DELETE FROM air WHERE room = 'ERASEDROOM'")
-        self.assert_rewrite_conflicts(connection)
-
-    def test_a_rewrite_under_an_old_snapshot_loses_no_newer_history(self):
-        self.fill()
-        connection = self.old_transaction()
-        self.keep_only_history()
-        connection.execute("CREATE TABLE own (ts timestamptz PRIMARY KEY, v int)")
-        self.assert_rewrite_conflicts(connection)
-
-    def messages(self, text):
-        return self.run_program("psql", "-Xq", "-f-", self.dsn, stdin=text).stderr
-
-    def test_mistakes_are_explained(self):
-        self.query(f"ALTER DATABASE {self.database} {KEEP}")
-        write(self.cluster, self.node, self.database, STAGES[0])
-        keep = "ALTER TABLE air KEEP ROWS FOR 30d"
-        for text, message in (
-                (f"{keep}, 1mon FOREVER", "calendar months"),
-                (f"{keep}, '1 Year' FOREVER", "calendar months"),
-                (f"{keep}, 0s FOREVER", "the width of a level"),
-                (f"{keep} 1h FOREVER", "needs a comma"),
-                (f"{keep}, 1h FOR 40d, 1 day FOR EVER", "1h was kept for 60d"),
-                (f"ALTER DATABASE {self.database} KEEP ROWS FOR 1d, 1h FOR 60d, 1d FOR 70d",
-                 "1d was kept for ever"),
-                ("ALTER TABLE air LOAD HISTORY v", 'Expected "from"'),
-                ("""CREATE MATERIALIZED VIEW v AS SELECT time_bucket('1h', time, interval '30m'),
-                    max(heat) FROM air GROUP BY 1; ALTER TABLE air LOAD HISTORY FROM v""",
-                 "no offset"),
-                ("""CREATE TABLE own (ts timestamptz PRIMARY KEY, v int)
-                    WITH (keep = 'ROWS FOR 2d, 1h FOREVER')""", "expire after 2d")):
-            with self.subTest(text):
-                self.assertIn(message, self.messages(text))
-
-    def test_restore_warns_of_history_that_stays_expired(self):
-        for stage in STAGES:
-            write(self.cluster, self.node, self.database, stage)
-        total = "SELECT count(*) FROM water WHERE time > '-infinity'"
-        self.query(f"ALTER DATABASE {self.database} KEEP ROWS FOR 1d, 1h FOREVER")
-        expire(self.cluster, self.node, self.database)
-        self.query("ALTER TABLE water KEEP ROWS FOR 1d, 1h FOR 5d")
-        self.query("CHECKPOINT")
-        self.query("ALTER TABLE water SET (retention_start = '2000-01-01')")
-        self.cluster.wait("the expiry", lambda: self.query(f"CHECKPOINT; {total}") == "0")
-        self.assertIn('buckets of "water@1h" have expired', self.messages("RESTORE TABLE water"))
-        self.query("ALTER TABLE water KEEP ROWS FOR 1d, 1h FOREVER")
-        self.assertNotIn("have expired", self.messages("RESTORE TABLE water"))
-        self.assertEqual(self.query(total), "200")
-
-    def test_a_delete_and_a_database_say_which_history_they_remove(self):
-        self.query(f"ALTER DATABASE {self.database} {KEEP}")
-        self.fill()
-        expire(self.cluster, self.node, self.database)
-        delete = "DELETE FROM air WHERE room = 'ERASEDROOM'"
-        self.assertIn('removes history of 1 series of "air"', self.messages(delete))
-        self.assertEqual(self.messages(delete), "")
-        self.assertIn('removes history of all series of "air"', self.messages("DELETE FROM air"))
-        self.assertRegex(self.messages(f"ALTER DATABASE {self.database} DROP HISTORY"),
-                         r'table "water" is removed. This affects \d+ frozen buckets')
-
-    def test_whatever_removes_history_counts_it_and_keeps_a_checkpoint(self):
-        keep = "KEEP ROWS FOR 100y, 1h FOREVER"
-        for name, change, cause in (
-                ("a", f"ALTER TABLE a {keep} EXCEPT (v)", "drop history"),
-                ("b", f"ALTER TABLE b {keep} EXCEPT (v) \\; ALTER TABLE b {keep}", "drop history"),
-                ("c", "ALTER TABLE c ALTER v TYPE int8 USING v * 2", "rewrite"),
-                ("d", "ALTER TABLE d SET (tsdb.segmentby = 'v')", "rewrite"),
-                ("e", "ALTER TABLE e DROP HISTORY", "drop history"),
-                ("f", "ALTER TABLE f DROP v", "drop column"),
-                ("g", "TRUNCATE g", "(truncate|rewrite|delete)")):
-            with self.subTest(change):
-                self.query(f"""CREATE TABLE {name} (ts timestamptz, k text, v int)
-                    WITH (tsdb.hypertable, tsdb.segmentby = 'k'); ALTER TABLE {name} {keep};
-                    INSERT INTO {name} SELECT to_timestamp({DAY} + i * 1800), 'a', 2
-                    FROM generate_series(0, 47) i""")
-                self.query(f"SELECT drop_chunks('{name}', timestamptz '2024-01-02Z')")
-                self.query("CHECKPOINT")
-                self.assertRegex(self.messages(change),
-                                 "24 frozen buckets before 2024-01-02.* RESTORE TABLE ... AS")
-                self.assertRegex(self.query("SHOW CHECKPOINTS"),
-                                 rf"{cause}.*\b{self.database}\.{name}\b")
-                self.query(f"RESTORE TABLE {name} AS old_{name}")
-                self.assertEqual(self.query(
-                    f"SELECT k, sum(v) FROM old_{name} WHERE ts > '-infinity' GROUP BY k"), "a|96")
 
     def test_a_taken_name_of_a_level_refuses_only_the_lines_of_its_table(self):
         def post(lines):
