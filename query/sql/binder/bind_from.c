@@ -9,6 +9,7 @@
 #include "sql/binder/sql_notes.h"
 #include "sql/binder/table_sample.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/core/sql_strings.h"
 #include "tsdb/catalog/history.h"
 
@@ -101,7 +102,8 @@ static struct sql_result bind_view(struct sql_binder *b, const struct sql_from *
         refuse_sample(b, from);
     }
     /* pg_dump names a level of history, and reads no row of it (sql_bucket_tables.h). */
-    if (table_is_history(view) && !from->is_target && sql_is_dump_session(b->context)) {
+    if (table_is_history(view) && !from->is_target &&
+        client_has(b->context, CLIENT_SEES_EMPTY_LEVELS)) {
         return (struct sql_result){.plan = sql_one_row(b)};
     }
     struct sql_result result = sql_bind_view(b, view, from->table.position);

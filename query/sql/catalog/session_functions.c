@@ -5,6 +5,7 @@
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_role.h"
 #include "sql/catalog/sql_temporary_names.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/functions/sql_function.h"
 #include "sql/parser/sql_lexer.h"
 #include "sql/types/sql_encoding.h"
@@ -76,23 +77,6 @@ struct sql_temporary_place sql_path_temporary_place(const char *path)
                                         .takes_new_tables = own < of_public && own < of_system};
 }
 
-bool sql_path_is_empty(const char *path)
-{
-    return path[0] == 0 || strcmp(path, "\"\"") == 0;
-}
-
-bool sql_is_dump_session(const struct sql_context *c)
-{
-    return sql_path_is_empty(sql_search_path(c));
-}
-
-bool sql_is_pg_dump(const struct sql_context *c)
-{
-    const struct sql_settings *s = c->settings;
-    const char *name = s->setting != NULL ? s->setting(s->session, "application_name") : NULL;
-    return name != NULL && strcmp(name, "pg_dump") == 0;
-}
-
 static bool current_schema(struct sql_call *call)
 {
     bool is_temporary = call->context->settings->temporary_place.takes_new_tables;
@@ -108,7 +92,7 @@ static bool current_schemas(struct sql_call *call)
     const struct sql_context *c = call->context;
     const bool exists[COUNT] = {sql_has_temporary(c) ||
                                     c->settings->temporary_place.takes_new_tables,
-                                true, !sql_is_dump_session(c)};
+                                true, !client_has(c, CLIENT_QUALIFIES_NAMES)};
     const char *shown[COUNT] = {0};
     size_t places[COUNT] = {0};
     size_t count = 0;

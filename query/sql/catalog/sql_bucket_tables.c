@@ -5,6 +5,7 @@
 
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_procedure.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/core/sql_strings.h"
 #include "tsdb/catalog/catalog_lists.h"
 
@@ -27,8 +28,7 @@ bool sql_next_stored_view(const struct sql_context *c, size_t *position, struct 
  * omitting them. */
 static uint32_t next_table(struct sql_context *c, size_t *position, struct sql_class *view)
 {
-    bool is_dumping = sql_is_dump_session(c) || sql_is_pg_dump(c);
-    return is_dumping && sql_next_stored_view(c, position, view)
+    return client_has(c, CLIENT_SEES_BUCKET_TABLES) && sql_next_stored_view(c, position, view)
                ? view->oid + SQL_OID_BUCKETS_OFFSET
                : 0;
 }

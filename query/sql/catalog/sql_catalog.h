@@ -71,11 +71,5 @@ const char *sql_search_path(const struct sql_context *c);
 /* Whether the value of a search_path names the schema public. */
 bool sql_path_has_public(const char *path);
 struct sql_temporary_place sql_path_temporary_place(const char *path);
-bool sql_path_is_empty(const char *path);
-/* Whether search_path is empty, as pg_dump and its scripts set it. */
-bool sql_is_dump_session(const struct sql_context *c);
-/* Whether the client is pg_dump. Unlike sql_is_dump_session(), this also holds while pg_dump
- * matches the patterns of --table with the usual search_path. */
-bool sql_is_pg_dump(const struct sql_context *c);
 
 #endif

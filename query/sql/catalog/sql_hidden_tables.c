@@ -4,6 +4,7 @@
 #include "sql/catalog/sql_hidden_tables.h"
 
 #include "sql/catalog/sql_class.h"
+#include "sql/core/client_behaviour.h"
 #include "tsdb/catalog/catalog.h"
 #include "tsdb/catalog/table_role.h"
 
@@ -11,7 +12,7 @@ static const char stand_in[] = "(tables that the user cannot see)";
 
 static bool is_due(const struct sql_context *c)
 {
-    const struct catalog *dumped = sql_is_pg_dump(c) ? c->catalog : NULL;
+    const struct catalog *dumped = client_has(c, CLIENT_SEES_HIDDEN_STAND_IN) ? c->catalog : NULL;
     const struct table *t = NULL;
     for (size_t at = 0;
          (t = catalog_next(dumped, TABLES_DUMPED, c->settings->database, &at)) != NULL;) {

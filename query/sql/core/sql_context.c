@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "sql/core/client_behaviour.h"
 #include "tsdb/cold/cold_wait.h"
 
 struct sql_cleanup {
@@ -100,14 +101,6 @@ bool sql_fail_at(struct sql_context *c, uint32_t position, const char *state, co
     return false;
 }
 
-/* Telegraf drops its rows after 40001, and repeats them after 57P03. Other programs are promised
- * 40001 for lost locks. */
-static bool is_telegraf(const struct sql_settings *s)
-{
-    const char *name = s->setting != NULL ? s->setting(s->session, "application_name") : NULL;
-    return name != NULL && strcmp(name, "telegraf") == 0;
-}
-
 bool sql_fail_with(struct sql_context *c, const struct err *e)
 {
     static const char *const states[ERR_CODE_COUNT] = {
@@ -132,7 +125,7 @@ bool sql_fail_with(struct sql_context *c, const struct err *e)
     if (e->code == ERR_CANCELLED && sql_interrupted(c)) {
         return false; /* sql_interrupted() has set the session's more specific error */
     }
-    if (e->code == ERR_FENCED && is_telegraf(c->settings)) {
+    if (e->code == ERR_FENCED && client_has(c, CLIENT_RETRIES_ON_57P03)) {
         return sql_fail_as(c, SQLSTATE_CANNOT_CONNECT_NOW, e);
     }
     if ((e->code == ERR_CORRUPT || e->code == ERR_IO) && damage_watch_asks_for_repair()) {

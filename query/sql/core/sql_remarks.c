@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "sql/core/client_behaviour.h"
 
 enum { KIND_COUNT = SQL_REMARK_ADVICE + 1 };
 
@@ -24,18 +25,13 @@ static struct remarks *remarks_of(const struct sql_context *c)
     return sql_find_deferred(c, release, NULL, NULL);
 }
 
-static bool has_setting(const struct sql_context *c, const char *name, const char *wanted)
-{
-    const struct sql_settings *s = c->settings;
-    const char *value = s->setting != NULL ? s->setting(s->session, name) : NULL;
-    return value != NULL && strcmp(value, wanted) == 0;
-}
-
 /* pg_dump reads the rows and the history of a table separately, so its dump lacks nothing. */
 void sql_refuse_if_short(struct sql_context *c, const char *warning)
 {
-    if (has_setting(c, "on_short_history", "error") &&
-        !has_setting(c, "application_name", "pg_dump") && !sql_failed(c)) {
+    const struct sql_settings *s = c->settings;
+    const char *action = s->setting != NULL ? s->setting(s->session, "on_short_history") : NULL;
+    if (action != NULL && strcmp(action, "error") == 0 &&
+        !client_has(c, CLIENT_ACCEPTS_SHORT_HISTORY) && !sql_failed(c)) {
         sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s", warning);
         sql_hint(c, "Limit the query to recent times, or accept its result with SET "
                     "on_short_history = 'warn'.");

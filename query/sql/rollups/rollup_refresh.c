@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "sql/catalog/sql_class.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/executor/executor.h"
 #include "sql/rollups/history.h"
@@ -85,7 +86,7 @@ static void spare_restore(struct sql_execution *x)
 {
     const struct sql_error error = x->context->error;
     if (sqlstate_is(error.state, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE) &&
-        sql_is_dump_session(x->context)) {
+        client_has(x->context, CLIENT_REFRESH_ONLY_WARNS)) {
         x->context->error = (struct sql_error){0};
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING, "%s", error.message);
     }

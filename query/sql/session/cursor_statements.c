@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* DECLARE, FETCH, MOVE and CLOSE. A cursor is a named portal, and only moves forward. A cursor
  * WITH HOLD keeps its snapshot, and does not copy its rows. */
+#include "sql/core/client_behaviour.h"
 #include "sql/session/session_state.h"
 
 struct cursor_statement {
@@ -168,9 +169,8 @@ static void run_fetch(struct sql_execution *x)
         size_t count = cursor->shape.column_count;
         portal->shape.binary = memcpy(sql_take(x->arena, count), cursor->shape.binary, count);
     }
-    /* pg_dump --inserts reads rows through this cursor. Print all fractional digits, so that
-     * distinct times stay distinct. */
-    x->context->all_digits = strcmp(t->name, "_pg_dump_cursor") == 0;
+    x->context->all_digits =
+        client_sign_has(CLIENT_SIGN_CURSOR, t->name, CLIENT_FETCHES_ALL_DIGITS);
     struct fetch *f = sql_take(x->arena, sizeof *f);
     *f = (struct fetch){x, cursor->serial, t->count};
     x->source = f;

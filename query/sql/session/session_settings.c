@@ -7,6 +7,7 @@
 #include "base/version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_catalog.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
 #include "sql/session/time_settings.h"
@@ -161,7 +162,8 @@ bool sql_session_check_setting(struct sql_session *s, struct sql_context *c, con
  * name. postgres_fdw does the same with the path pg_catalog. */
 void sql_session_warn_of_path(struct sql_session *s, const char *name, const char *value)
 {
-    if (value != NULL && strcasecmp(name, "search_path") == 0 && !sql_path_is_empty(value) &&
+    if (value != NULL && strcasecmp(name, "search_path") == 0 &&
+        !client_sign_has(CLIENT_SIGN_SEARCH_PATH, value, CLIENT_QUALIFIES_NAMES) &&
         !sql_path_has_public(value) && !s->settings.serves_fdw) {
         sql_session_notice(s, "WARNING", SQLSTATE_WARNING,
                            "search_path (%.100s) lacks the schema public, but tables are still "

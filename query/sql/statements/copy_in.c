@@ -7,6 +7,7 @@
 
 #include "base/text/ascii.h"
 #include "sql/catalog/sql_catalog.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/session/sql_account.h"
@@ -311,7 +312,7 @@ static void explain_error(struct copy_in *in)
     }
     in->x->where = sql_string(in->x->arena, buf_bytes(&where));
     buf_deinit(&where);
-    if (c->error.cause == SQL_CAUSE_TRANSACTION_SIZE && sql_is_dump_session(c)) {
+    if (c->error.cause == SQL_CAUSE_TRANSACTION_SIZE && client_has(c, CLIENT_GETS_RESTORE_HINT)) {
         sql_hint(c, "No row was stored. Restore again with PGOPTIONS='-c atomic_copy=off', and "
                     "without --single-transaction and --jobs.");
     } else if (c->error.cause == SQL_CAUSE_TRANSACTION_SIZE) {
@@ -357,7 +358,7 @@ void sql_copy_in(struct sql_execution *x, const struct copy_plan *plan)
      * the first value. */
     struct sql_copy_format format = plan->format;
     format.keeps_empty = plan->targets.count <= 1 && table_has_row_ids(plan->targets.table);
-    format.keeps_mark = sql_is_dump_session(x->context);
+    format.keeps_mark = client_has(x->context, CLIENT_COPY_KEEPS_MARK);
     sql_copy_reader_init(&in.reader, x->context, &format, plan->targets.count);
     in.writer = sql_row_writer_open(x->context, x->transaction, &plan->targets);
     telegraf_rows_guard(x, &plan->targets, in.writer);

@@ -8,6 +8,7 @@
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/describe/keep_text.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/sql_rule_hooks.h"
@@ -277,10 +278,10 @@ static const char *find_collation(const struct database_change *d)
 static void tell_of_collation(struct sql_execution *x, const struct database_change *d)
 {
     const char *collation = find_collation(d);
-    bool is_dump = sql_is_dump_session(x->context);
+    bool warns = client_has(x->context, CLIENT_HIDES_NOTICES);
     if (collation != NULL) {
-        sql_session_notice(x->session, is_dump ? "WARNING" : "NOTICE",
-                           is_dump ? SQLSTATE_WARNING : SQLSTATE_SUCCESSFUL_COMPLETION,
+        sql_session_notice(x->session, warns ? "WARNING" : "NOTICE",
+                           warns ? SQLSTATE_WARNING : SQLSTATE_SUCCESSFUL_COMPLETION,
                            "the locale \"%.63s\" has no effect: text is ordered by code point, so "
                            "'Z' comes before 'a'",
                            collation);

@@ -2,6 +2,7 @@
 /* Finds the columns in a COPY of Telegraf that may be tags. */
 #include "sql/statements/telegraf_rows.h"
 
+#include "sql/core/client_behaviour.h"
 #include "sql/session/sql_transaction.h"
 #include "sql/statements/key_guard.h"
 
@@ -43,18 +44,11 @@ static bool is_marked_as_field(struct table_field f)
            bytes_equal(bytes_of(comment, strcspn(comment, " ")), bytes_str("field"));
 }
 
-bool telegraf_is_client(const struct sql_execution *x)
-{
-    const struct sql_settings *s = x->context->settings;
-    const char *name = s->setting != NULL ? s->setting(s->session, "application_name") : NULL;
-    return name != NULL && strcmp(name, "telegraf") == 0;
-}
-
 void telegraf_rows_guard(struct sql_execution *x, const struct sql_targets *targets,
                          struct sql_row_writer *writer)
 {
     if (targets->count < 2 || !table_traits(targets->table)->replaces_duplicates ||
-        targets->indexes[0].in_storage != 0 || !telegraf_is_client(x)) {
+        targets->indexes[0].in_storage != 0 || !client_has(x->context, CLIENT_COPY_GUARDS_SERIES)) {
         return;
     }
     struct key_guard *g = sql_new(x->arena, 1, sizeof *g);

@@ -10,7 +10,6 @@
 #include "sql/dml/sql_row_writer.h"
 #include "sql/session/sql_statement_kind.h"
 
-bool telegraf_is_client(const struct sql_execution *x);
 /* Makes the writer fail with 23505 on such a collision. Does nothing for other sessions, or if all
  * possible tags are in the key. Borrows 'targets' until the writer is closed. */
 void telegraf_rows_guard(struct sql_execution *x, const struct sql_targets *targets,

@@ -4,6 +4,7 @@
 #include "proto/ingest/point_name.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/tables/table_changes.h"
 #include "sql/tables/telegraf_tags.h"
 #include "sql/transaction/definition_locks.h"
@@ -125,7 +126,7 @@ static bool is_of_not_null(struct sql_execution *x, const struct comment *s, con
     for (size_t i = 0; i < table_declared_count(t); i++) {
         struct table_field field = table_declared_field(t, (struct declared_index){i});
         if (field.not_null &&
-            (sql_is_dump_session(x->context) ||
+            (client_has(x->context, CLIENT_NAMES_NOT_NULL_FREELY) ||
              strcmp(s->part, sql_printf(x->arena, "%s_%s_not_null", t->name, field.name)) == 0)) {
             return true;
         }

@@ -5,6 +5,7 @@
  * must therefore say everything that the TAGS and PRIMARY KEY clauses say. */
 #include "sql/catalog/sql_catalog.h"
 #include "sql/catalog/sql_constraint.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/tables/table_changes.h"
 
 static const char *const names[OPTION_COUNT] = {
@@ -293,7 +294,8 @@ bool restates_key(struct sql_execution *x, const struct table *t, const struct t
         return lists_key(&key, a->constraints.items[0]);
     }
     /* pg_dump --clean drops the key, and the table itself a few statements later. */
-    bool precedes_drop = a->kind == ACTION_DROP_CONSTRAINT && sql_is_dump_session(x->context) &&
+    bool precedes_drop = a->kind == ACTION_DROP_CONSTRAINT &&
+                         client_has(x->context, CLIENT_DROPS_KEY_BEFORE_TABLE) &&
                          strcmp(a->column.field.name, key.name) == 0;
     if (precedes_drop) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Parses and runs TRUNCATE, including CASCADE and RESTART IDENTITY. */
 #include "sql/catalog/sql_catalog.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/tables/table_changes.h"
 #include "sql/transaction/relations/expiring_rows.h"
@@ -124,7 +125,7 @@ static void run_truncate(struct sql_execution *x)
     }
     /* A job of pg_restore truncates the new table before it copies the rows. Another job may have
      * loaded the history by then. */
-    bool spares_history = s->has_only && sql_is_dump_session(c);
+    bool spares_history = s->has_only && client_has(c, CLIENT_TRUNCATE_SPARES_HISTORY);
     for (uint32_t i = 0; i < tables.count && sql_continue(c); i++) {
         const struct table *t = tables.items[i];
         const char *removal = NULL;

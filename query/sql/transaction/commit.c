@@ -9,6 +9,7 @@
 #include "proto/cluster_version.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/constraints/key_checks.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/session/sql_account.h"
 #include "sql/transaction/grown_tables.h"
 #include "tsdb/catalog/catalog_lists.h"
@@ -303,7 +304,7 @@ static bool creates_materialized_view(struct sql_transaction *t)
  * before it adds the old rows, in one transaction or in several. */
 static bool restores_dump(struct sql_transaction *t, const struct sql_context *c)
 {
-    return t->steps.size > 0 && sql_is_dump_session(c) &&
+    return t->steps.size > 0 && client_has(c, CLIENT_ADDS_ROWS_AFTER_VIEWS) &&
            (!t->now.has_changes || creates_materialized_view(t));
 }
 

@@ -4,6 +4,7 @@
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_class.h"
+#include "sql/core/client_behaviour.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/rollup/rollup_export.h"
@@ -80,7 +81,7 @@ bool sql_has_bucket_steps(const struct sql_transaction *t, const struct table *v
 bool sql_loads_buckets(const struct sql_context *c, const struct table *view, struct sql_list names)
 {
     return table_is_rollup(view) && (c->target_rights & ~(unsigned)ACCESS_INSERT) == 0 &&
-           (names.count == 0 ? sql_is_dump_session(c)
+           (names.count == 0 ? client_has(c, CLIENT_INSERTS_BUCKETS)
                              : names.count == 1 && strcmp(names.items[0], SQL_BUCKETS_COLUMN) == 0);
 }
 
@@ -108,7 +109,8 @@ static bool has_delete_step(const struct sql_transaction *t)
 void sql_settle_dumped_rows(struct sql_execution *x, const struct table *t)
 {
     struct sql_context *c = x->context;
-    if (table_has_history(t) && sql_is_dump_session(c) && has_delete_step(x->transaction) &&
+    if (table_has_history(t) && client_has(c, CLIENT_RELOADS_COUNTED_ROWS) &&
+        has_delete_step(x->transaction) &&
         catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6 &&
         (sql_rights_on(c->settings, t->database, t->name) & ACCESS_DEFINE) != 0) {
         struct buf body = {0};
