@@ -39,6 +39,7 @@ cluster_python_test(memory_limits operations/memory_limits.py BUSY LONG SKIP_COD
 cluster_python_test(memory_budget operations/memory_budget.py BUSY ARGS ${TIDEMARK_SANITIZE})
 cluster_python_test(corrupt_reads operations/corrupt_reads.py BUSY SKIP_CODE)
 cluster_python_test(descriptors operations/descriptors.py)
+cluster_python_test(thread_names operations/thread_names.py)
 cluster_python_test(durable_start operations/durable_start.py)
 cluster_python_test(option_sources operations/option_sources.py)
 cluster_python_test(shared_address operations/shared_address.py)

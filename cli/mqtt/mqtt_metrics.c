@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include "base/mem.h"
+#include "base/thread_name.h"
 #include "rpc/grpc_blocking.h"
 #include "rpc/http_server.h"
 
@@ -67,6 +68,7 @@ static void answer(struct http_request *r, struct bytes body, void *metrics)
 
 static void *run(void *self)
 {
+    thread_name_set("metrics");
     struct mqtt_metrics_server *s = self;
     while (!s->is_closing) {
         grpc_blocking_step(s->loop, STEP_MS);

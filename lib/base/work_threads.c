@@ -6,6 +6,7 @@
 #include <stdatomic.h>
 
 #include "base/check.h"
+#include "base/thread_name.h"
 
 static struct {
     pthread_t threads[WORK_THREADS_MAX];
@@ -37,6 +38,7 @@ static void run_first(void)
 
 static void *serve(void *unused)
 {
+    thread_name_set("encode");
     (void)pthread_mutex_lock(&all.mutex);
     while (all.first != NULL || !all.is_stopping) {
         if (all.first == NULL) {

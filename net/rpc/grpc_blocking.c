@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "rpc/net_loop.h"
 
 enum { STEP_MS = 1000 };
 
@@ -92,6 +93,7 @@ void grpc_blocking_submit(struct grpc_blocking *b, void (*work)(void *context),
 {
     struct task *t = mem_alloc(sizeof *t);
     *t = (struct task){.uv.data = t, .work = work, .done = done, .context = context};
+    net_loop_start_workers();
     CHECK(uv_queue_work(&b->loop, &t->uv, on_work, after_work) == 0);
 }
 

@@ -164,6 +164,7 @@ static void resolve(struct net_dial *d, const char *host)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     d->resolve.data = d;
+    net_loop_start_workers();
     int status = uv_getaddrinfo(d->loop->uv, &d->resolve, on_resolved, host, NULL, &hints);
     if (status < 0) {
         fail(d, status);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread_name.h"
 #include "rpc/net_conn.h"
 
 static void on_idle(uv_idle_t *idle)
@@ -181,4 +182,38 @@ void net_timer_close(struct net_timer *t, void (*closed)(void *owner))
 {
     t->closed = closed;
     uv_close((uv_handle_t *)&t->timer, on_timer_closed);
+}
+
+static void do_nothing(uv_work_t *work)
+{
+    (void)work;
+}
+
+/* libuv starts its workers at the first request, and they inherit the name of the thread that
+ * makes it. Newer versions give them this name themselves. */
+static void make_first_request(void *unused)
+{
+    (void)unused;
+    thread_name_set("libuv-worker");
+    uv_loop_t loop;
+    uv_work_t work;
+    if (uv_loop_init(&loop) == 0) {
+        CHECK(uv_queue_work(&loop, &work, do_nothing, NULL) == 0);
+        (void)uv_run(&loop, UV_RUN_DEFAULT);
+        CHECK(uv_loop_close(&loop) == 0);
+    }
+}
+
+static void start_workers(void)
+{
+    uv_thread_t thread;
+    if (uv_thread_create(&thread, make_first_request, NULL) == 0) {
+        CHECK(uv_thread_join(&thread) == 0);
+    }
+}
+
+void net_loop_start_workers(void)
+{
+    static uv_once_t once = UV_ONCE_INIT;
+    uv_once(&once, start_workers);
 }

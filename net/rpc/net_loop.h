@@ -78,6 +78,10 @@ void net_loop_linger(struct net_loop *l, struct net_conn *c);
 void net_loop_hold(struct net_loop *l);
 void net_loop_release(struct net_loop *l);
 
+/* Call this before a request that runs on libuv's worker threads, so that these get a name of their
+ * own. Any thread. */
+void net_loop_start_workers(void);
+
 uint64_t net_loop_now_ms(const struct net_loop *l);
 
 void net_timer_init(struct net_timer *t, struct net_loop *l, void (*fired)(void *owner),

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "base/secret.h"
+#include "base/thread_name.h"
 #include "s3/s3_issuer.h"
 
 enum {
@@ -88,6 +89,7 @@ static void keep_keys(struct s3_credentials *c, const struct s3_keys *keys)
 
 static void *fetch(void *context)
 {
+    thread_name_set("credentials");
     struct s3_credentials *c = context;
     struct s3_keys *keys = mem_zalloc(sizeof *keys);
     struct err why;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "base/backoff.h"
+#include "base/thread_name.h"
 #include "io/secret_file.h"
 #include "node/alerts/alerting_parts.h"
 #include "node/alerts/notification.h"
@@ -160,6 +161,7 @@ enum err_code sender_post_once(struct io *io, const struct receivers *r, size_t 
 
 static void *run_thread(void *sender)
 {
+    thread_name_set("notify");
     struct sender *s = sender;
     if (send_post(&s->post, buf_bytes(&s->body), &s->result) == ERR_OK) {
         s->result = (struct err){0};

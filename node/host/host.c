@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread_name.h"
 #include "base/version.h"
 #include "node/disk/salvage.h"
 #include "node/disk/start_count.h"
@@ -31,6 +32,7 @@ struct opening {
 
 static void work_opening(void *context)
 {
+    thread_name_set("open");
     struct opening *o = context;
     const struct host_options *options = o->host->options;
     const struct config *c = options->config;

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread_name.h"
 
 enum { YIELD_MS = 1000 };
 
@@ -25,6 +26,7 @@ struct host_cold {
 
 static void serve(void *store)
 {
+    thread_name_set("fetch");
     cold_store_serve(store);
 }
 

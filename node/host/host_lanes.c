@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/mem.h"
 #include "base/memory_pool.h"
+#include "base/thread_name.h"
 #include "io/io_descriptors.h"
 #include "node/disk/storage.h"
 #include "tsdb/cold/cold_wait.h"
@@ -54,6 +55,15 @@ struct host_lanes {
     void (*on_finished)(void *context);
     void *context;
 };
+
+const char *host_lanes_name(enum lane lane)
+{
+    static const char *const names[LANE_COUNT] = {
+        [LANE_LOG] = "log",         [LANE_APPLY] = "apply", [LANE_READ] = "read",
+        [LANE_ARCHIVE] = "archive", [LANE_TIER] = "tier",   [LANE_COLD] = "cold",
+        [LANE_POOL] = "pool"};
+    return names[lane];
+}
 
 static void give_back(struct host_lanes *l, struct job_queue *jobs)
 {
@@ -121,6 +131,7 @@ static void work(void *arg)
 {
     struct worker *w = arg;
     struct host_lanes *l = w->lanes;
+    thread_name_set(host_lanes_name(w->lane));
     (void)cold_wait_set((struct cold_wait){.is_forbidden = !lane_may_wait_for_store(w->lane)});
     io_descriptors_set_waiter((struct io_descriptor_waiter){await_descriptor, l});
     for (;;) {

@@ -34,6 +34,9 @@ struct host_lanes_options {
     void *context;
 };
 
+/* The name of the lane's threads, and its label in metrics. */
+const char *host_lanes_name(enum lane lane);
+
 MUST_CHECK enum err_code host_lanes_open(const struct host_lanes_options *options,
                                          struct host_lanes **out, struct err *e);
 void host_lanes_submit(struct host_lanes *l, struct job *job);

@@ -11,11 +11,6 @@
 
 enum { LOOP = LANE_COUNT, ENCODE, LABEL_COUNT };
 
-static const char *const labels[LABEL_COUNT] = {
-    [LANE_LOG] = "log",         [LANE_APPLY] = "apply", [LANE_READ] = "read",
-    [LANE_ARCHIVE] = "archive", [LANE_TIER] = "tier",   [LANE_COLD] = "cold",
-    [LANE_POOL] = "pool",       [LOOP] = "loop",        [ENCODE] = "encode"};
-
 uint64_t host_thread_processor_us(void)
 {
     struct rusage usage = {0};
@@ -28,11 +23,13 @@ static void put_lanes(const struct host_lanes *lanes, struct buf *out)
 {
     static const char busy[] = "tidemark_lane_busy_seconds_total";
     static const char threads[] = "tidemark_lane_threads";
+    const char *labels[LABEL_COUNT] = {[LOOP] = "loop", [ENCODE] = "encode"};
     /* The event loop waits only for events, so its processor time is its busy time. */
     struct lane_load loads[LABEL_COUNT] = {
         [LOOP] = {1, host_thread_processor_us()},
         [ENCODE] = {work_threads_count(), work_threads_busy_ns() / 1000}};
     for (unsigned i = 0; i < LANE_COUNT; i++) {
+        labels[i] = host_lanes_name((enum lane)i);
         loads[i] = host_lanes_load(lanes, (enum lane)i);
     }
     metrics_text_family(out, busy, METRICS_COUNTER,

@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread_name.h"
 #include "io/fatal_signal.h"
 #include "node/sql/sql_threads.h"
 #include "tsdb/cold/cold_wait.h"
@@ -147,6 +148,7 @@ static void look_for_round(struct sql_helper *h)
 
 static void *run_helper(void *argument)
 {
+    thread_name_set("sql-helper");
     struct sql_helper *h = argument;
     struct sql_helper_threads *t = h->pool;
     pthread_mutex_lock(&t->mutex);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/thread_name.h"
 #include "io/fatal_signal.h"
 #include "sql/limits.h"
 
@@ -42,6 +43,7 @@ static void *await_work(struct sql_thread *t)
 
 static void *run_thread(void *self)
 {
+    thread_name_set("sql");
     struct sql_thread *t = self;
     void *signal_stack = fatal_signal_stack_open();
     for (void *argument = await_work(t); argument != NULL; argument = await_work(t)) {
