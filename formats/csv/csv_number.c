@@ -193,7 +193,9 @@ bool csv_number_is_rounded(struct bytes plain)
     if (plain.size <= DOUBLE_DIGITS) {
         return false;
     }
-    (void)(bytes_take_prefix(&plain, "+") || bytes_take_prefix(&plain, "-"));
+    if (!bytes_take_prefix(&plain, "+")) {
+        (void)bytes_take_prefix(&plain, "-");
+    }
     uint64_t whole = 0;
     if (!value_text_uint64(plain, &whole) || whole > UINT64_C(1) << 63) {
         return count_digits(plain) == plain.size;

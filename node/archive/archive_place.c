@@ -126,7 +126,9 @@ static void refresh(const struct archive_place *p, const struct mark *mark)
 {
     const struct bytes text = buf_bytes(&mark->content);
     if (mark->store != NULL) {
-        (void)(p->renews && object_store_put(mark->store, mark->path, text, NULL) == ERR_OK);
+        if (p->renews) {
+            (void)!object_store_put(mark->store, mark->path, text, NULL);
+        }
         return;
     }
     struct file *file = NULL;

@@ -21,7 +21,9 @@ static bool parse_switch(struct sql_parser *p)
     if (sql_accept(p, "false") || sql_accept(p, "off")) {
         return false;
     }
-    (void)(sql_accept(p, "true") || sql_accept(p, "on"));
+    if (!sql_accept(p, "true")) {
+        (void)sql_accept(p, "on");
+    }
     return true;
 }
 
@@ -63,7 +65,9 @@ void sql_parse_explain(struct sql_parser *p, struct sql_statement *s)
         sql_expect(p, ")");
     } else {
         s->analyze = sql_accept(p, "analyze") || sql_accept(p, "analyse");
-        (void)(sql_accept(p, "verbose") || parse_switch(p));
+        if (!sql_accept(p, "verbose")) {
+            (void)parse_switch(p);
+        }
     }
     if (!sql_at_query(p) && !sql_at_change(p)) {
         sql_unsupported(p, "EXPLAIN of anything but a query, INSERT, UPDATE or DELETE");

@@ -84,7 +84,9 @@ static inline bool json_skip_number(const uint8_t **at, const uint8_t *end, bool
         ok = json_skip_digits(at, end);
     }
     if (ok && (json_skip_byte(at, end, 'e') || json_skip_byte(at, end, 'E'))) {
-        (void)(json_skip_byte(at, end, '+') || json_skip_byte(at, end, '-'));
+        if (!json_skip_byte(at, end, '+')) {
+            (void)json_skip_byte(at, end, '-');
+        }
         ok = json_skip_digits(at, end);
     }
     *is_whole = *at == whole_end;

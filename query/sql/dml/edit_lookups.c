@@ -88,7 +88,9 @@ static void add_matches(struct sql_row_editor *r, const struct sql_sorted_row *r
     if (match_count < count && r->origin != NULL) {
         fail_changed(r);
     }
-    (void)(sql_failed(c) || r->may_skip || SQL_CHECK(c, match_count == count));
+    if (!sql_failed(c) && !r->may_skip) {
+        (void)SQL_CHECK(c, match_count == count);
+    }
     for (size_t i = 0; match_count > 0 && i < found->count && sql_continue(c); i++) {
         const struct found_row one = {found->rows, found->at + i, found->tags, 1};
         if (matches[i] != NULL) {

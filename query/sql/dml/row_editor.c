@@ -136,8 +136,9 @@ void sql_editor_end_requests(struct sql_row_editor *r, struct requests *q)
         sql_list_add(&r->waiting, q == &r->copied ? &r->copies : &r->writes,
                      (void *)(uintptr_t)sql_text(&r->waiting, buf_bytes(&new)).text);
         r->waiting_size += new.size;
-        (void)(table_is_temporary(r->table) ||
-               sql_transaction_has_space(x->transaction, x->context, r->waiting_size));
+        if (!table_is_temporary(r->table)) {
+            (void)sql_transaction_has_space(x->transaction, x->context, r->waiting_size);
+        }
         buf_reset(&new);
     }
     if (row_count > 0 && r->changes_rows) {

@@ -95,7 +95,9 @@ static void *parse_drop_extension(struct sql_parser *p)
     do {
         sql_names_add(p->arena, &s->names, sql_parse_name(p));
     } while (sql_accept(p, ","));
-    (void)(sql_accept(p, "cascade") || sql_accept(p, "restrict"));
+    if (!sql_accept(p, "cascade")) {
+        (void)sql_accept(p, "restrict");
+    }
     return s;
 }
 

@@ -233,7 +233,9 @@ static sql_wide first_time_from(struct sql_call *call, size_t index, const struc
     union sql_value time = call->args[index];
     if (call->types[index] == SQL_INTERVAL) {
         time = time_of_age(c, time.interval);
-        (void)(sql_failed(c) || sql_cast(call->arena, SQL_TIMESTAMPTZ, s.type, &time));
+        if (!sql_failed(c)) {
+            (void)sql_cast(call->arena, SQL_TIMESTAMPTZ, s.type, &time);
+        }
     } else {
         argument_as(call, index, s.type, &time);
     }

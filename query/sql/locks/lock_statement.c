@@ -47,7 +47,9 @@ static void *parse_lock(struct sql_parser *p)
         struct sql_table_name *name = sql_take(p->arena, sizeof *name);
         bool only = sql_accept(p, "only");
         *name = sql_parse_table_name(p);
-        (void)(only || sql_accept(p, "*"));
+        if (!only) {
+            (void)sql_accept(p, "*");
+        }
         sql_list_add(p->arena, &k->names, name);
     } while (sql_accept(p, ","));
     k->mode = sql_accept(p, "in") ? parse_mode(p) : LOCK_ACCESS_EXCLUSIVE;

@@ -118,7 +118,9 @@ static void parse_into(struct sql_parser *p, const struct sql_select *s)
      * name. */
     struct sql_parser ahead = *p;
     bool is_unlogged = sql_accept(&ahead, "unlogged");
-    (void)(is_unlogged || sql_accept(&ahead, "local") || sql_accept(&ahead, "global"));
+    if (!is_unlogged && !sql_accept(&ahead, "local")) {
+        (void)sql_accept(&ahead, "global");
+    }
     if ((is_unlogged || sql_accept(&ahead, "temp") || sql_accept(&ahead, "temporary")) &&
         (sql_at(&ahead, "table") || sql_at_name(&ahead))) {
         into->is_temporary = !is_unlogged;
@@ -259,7 +261,9 @@ static void parse_limits(struct sql_parser *p, struct sql_select *s)
             parse_fetch(p, s);
         } else if (s->offset == NULL && sql_accept(p, "offset")) {
             s->offset = sql_parse_expression(p);
-            (void)(sql_accept(p, "row") || sql_accept(p, "rows"));
+            if (!sql_accept(p, "row")) {
+                (void)sql_accept(p, "rows");
+            }
         } else {
             return;
         }
@@ -341,7 +345,9 @@ static struct sql_with *parse_with_item(struct sql_parser *p, sql_with_body_pars
         with->columns = sql_parse_names(p);
     }
     sql_expect(p, "as");
-    (void)(sql_accept(p, "materialized") || sql_accept(p, "not materialized"));
+    if (!sql_accept(p, "materialized")) {
+        (void)sql_accept(p, "not materialized");
+    }
     sql_expect(p, "(");
     if (parse_body != NULL) {
         parse_body(p, with);

@@ -166,7 +166,9 @@ static int64_t first_bucket(struct sql_context *c, const struct tsdb_view *v, co
         times.last = start < times.last ? start : times.last;
     }
     bucket_walk_deinit(&walk);
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
     return times.last;
 }
 

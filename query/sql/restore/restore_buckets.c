@@ -408,7 +408,9 @@ static void copy_some(struct view_restore *k, const struct tsdb_view *v, const s
          i++) {
         const struct series *s = NULL;
         field_map_key(&k->map.fields, tags_of(k), &key);
-        (void)(!k->closes_gaps || row_bag_add(&k->seen_series, hash128(buf_bytes(&key))));
+        if (k->closes_gaps) {
+            (void)row_bag_add(&k->seen_series, hash128(buf_bytes(&key)));
+        }
         struct err e;
         if (view_find_series(v, k->map.fields.live, buf_bytes(&key), &s, &e) == ERR_OK ||
             sql_fail_with(c, &e)) {
@@ -439,7 +441,9 @@ static void pass_new_series(struct view_restore *k, const struct tsdb_view *v)
         }
     }
     bucket_walk_deinit(&k->live_buckets);
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
 }
 
 /* Gaps close only after the last series. */
@@ -481,9 +485,13 @@ static void warn_of_expired(struct view_restore *k)
         }
     }
     struct err e;
-    (void)(walk.failure.code == ERR_OK || restore_source_fail(k->source, &walk.failure));
+    if (walk.failure.code != ERR_OK) {
+        restore_source_fail(k->source, &walk.failure);
+    }
     bucket_walk_deinit(&walk);
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || restore_source_fail(k->source, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        restore_source_fail(k->source, &e);
+    }
 }
 
 /* For a dry run: a view that is still to be created gets all old buckets. */
@@ -556,6 +564,8 @@ bool restore_buckets(const struct restore_source *s, struct restore_item *item,
     bucket_sum_deinit(&k.sum);
     bucket_sum_deinit(&k.planned);
     row_bag_deinit(&k.seen_series);
-    (void)(series_cursor_close(k.cursor, ERR_OK, &e) == ERR_OK || restore_source_fail(s, &e));
+    if (series_cursor_close(k.cursor, ERR_OK, &e) != ERR_OK) {
+        restore_source_fail(s, &e);
+    }
     return !sql_failed(c);
 }

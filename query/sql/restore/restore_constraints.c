@@ -149,8 +149,9 @@ static void complete_item(struct restorer *r, const struct restore_item *item, b
             table_is_view(t) && live->declared.comment == NULL ? SQL_ADD_COMMENTS : 0;
         additions |= live->declared.dependency_count == 0 ? SQL_ADD_OWNER : 0;
         sql_print_additions(r->old_arena, t, additions, &text);
-        (void)(restore_run_text(r, &text) ||
-               restore_tolerate(r, "the comments or the owner of", t->name));
+        if (!restore_run_text(r, &text)) {
+            (void)restore_tolerate(r, "the comments or the owner of", t->name);
+        }
     }
     table_unref(t);
 }

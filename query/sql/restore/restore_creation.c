@@ -112,7 +112,9 @@ static const struct table *put_new(struct restorer *r, struct table *t, uint64_t
     t->index_created = 0;
     t->time_floor = INT64_MIN;
     t->declared.origin_id = 0;
-    (void)(sql_failed(r->x->context) || sql_name_check_free(r->x, r->database, t->name, false));
+    if (!sql_failed(r->x->context)) {
+        (void)sql_name_check_free(r->x, r->database, t->name, false);
+    }
     for (size_t i = 0; i < t->declared.constraint_count && !sql_failed(r->x->context); i++) {
         struct constraint *k = &t->declared.constraints[i];
         if (constraint_has_index(k) && is_taken(r, k->name)) {
@@ -135,9 +137,10 @@ static const struct table *create_sequence(struct restorer *r, const struct tabl
         t->declared.dependency_count = 0;
     }
     const struct table *live = put_new(r, t, 0);
-    (void)(live != NULL && !restore_is_planning(r) &&
-           sql_sequence_set(r->x->transaction, r->x->context, live,
-                            sql_sequence_get(NULL, r->source.view, old), true));
+    if (live != NULL && !restore_is_planning(r)) {
+        (void)sql_sequence_set(r->x->transaction, r->x->context, live,
+                               sql_sequence_get(NULL, r->source.view, old), true);
+    }
     return live;
 }
 

@@ -152,8 +152,9 @@ bool restore_database(struct restorer *r)
     struct database_setting setting;
     for (size_t offset = 0; !sql_failed(c) && database_next_setting(old, &offset, &setting);) {
         if (strcmp(r->database, old->name) == 0 || strcmp(setting.name, POLICY_LINK_SETTING) != 0) {
-            (void)(restore_step(r, set_missing, &setting) ||
-                   restore_tolerate(r, "setting", setting.name));
+            if (!restore_step(r, set_missing, &setting)) {
+                (void)restore_tolerate(r, "setting", setting.name);
+            }
         }
     }
     struct buf text = {0};
@@ -196,7 +197,9 @@ void restore_rules(struct restorer *r)
     read_rules(r, t, &rules);
     sql_rule_hooks()->print_missing(r->x, r->database, buf_bytes(&rules), &text);
     buf_deinit(&rules);
-    (void)(restore_run_text(r, &text) || restore_tolerate(r, "the rules of", r->database));
+    if (!restore_run_text(r, &text)) {
+        (void)restore_tolerate(r, "the rules of", r->database);
+    }
 }
 
 static bool covers(const struct restorer *r, const struct access_grant *g)

@@ -300,8 +300,9 @@ static void check_view_quotas(struct restorer *r)
     for (enum quota q = 0; q < QUOTA_COUNT && !sql_failed(r->x->context); q++) {
         struct quota_meter m = quota_meter_of(r->plan.catalog, bytes_str(r->database), q);
         struct err e;
-        (void)(quota_meter_check(&m, more[q], &e) == ERR_OK ||
-               sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e));
+        if (quota_meter_check(&m, more[q], &e) != ERR_OK) {
+            sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e);
+        }
     }
 }
 

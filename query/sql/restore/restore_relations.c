@@ -202,7 +202,9 @@ static void pass_counter(struct restorer *r, const struct table *old, const stru
 {
     if (old != NULL && live != NULL && table_is_sequence(live) && !sql_failed(r->x->context)) {
         struct counter counter = sql_sequence_get(NULL, r->source.view, old);
-        (void)(counter.is_used && import_sequence_pass(r->x, live, counter.value));
+        if (counter.is_used) {
+            (void)import_sequence_pass(r->x, live, counter.value);
+        }
     }
 }
 

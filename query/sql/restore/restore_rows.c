@@ -140,8 +140,9 @@ static void print_tags(struct sql_context *c, struct row_copy *k, const struct t
     struct err e;
     if (map->live->primary_count < map->live->tag_count) {
         field_map_key(map, old_tags, text);
-        (void)(view_find_series(v, map->live, buf_bytes(text), &s, &e) == ERR_OK ||
-               sql_fail_with(c, &e));
+        if (view_find_series(v, map->live, buf_bytes(text), &s, &e) != ERR_OK) {
+            sql_fail_with(c, &e);
+        }
     }
     buf_reset(&k->tags);
     for (size_t i = 0; i < map->old->tag_count && !table_has_row_ids(map->old); i++) {
@@ -185,7 +186,9 @@ static void put_row(const struct row_copy *k, struct sql_row_writer *w, size_t r
             (void)sql_row_writer_put_null(w, target);
         }
     }
-    (void)(sql_failed(w->context) || sql_row_writer_end_row(w));
+    if (!sql_failed(w->context)) {
+        (void)sql_row_writer_end_row(w);
+    }
 }
 
 static void write_missing(struct sql_execution *x, struct row_copy *k, const struct tsdb_view *v)
@@ -322,9 +325,10 @@ static void count_new_series(struct restorer *r, struct row_copy *k)
             memchr(m->verdicts.data + run->first, ROW_MISSING, run->end - run->first) != NULL) {
             k->series_id_next = run->series_id + 1;
             field_map_key(&m->map, row_batches_tags(&m->old, run), &m->scratch);
-            (void)(view_find_series(restore_plan_view(r), m->map.live, buf_bytes(&m->scratch), &s,
-                                    &e) == ERR_OK ||
-                   sql_fail_with(r->x->context, &e));
+            if (view_find_series(restore_plan_view(r), m->map.live, buf_bytes(&m->scratch), &s,
+                                 &e) != ERR_OK) {
+                sql_fail_with(r->x->context, &e);
+            }
             k->item->counts.series += s == NULL ? 1 : 0;
         }
     }

@@ -53,7 +53,9 @@ static bool compare_clusters(struct restorer *r, uint64_t backup_cluster_id)
     struct buf status = {0};
     uint64_t id = 0;
     struct err e;
-    (void)(b->cluster_status(b->self, &status, &e) == ERR_OK || sql_fail_with(r->x->context, &e));
+    if (b->cluster_status(b->self, &status, &e) != ERR_OK) {
+        sql_fail_with(r->x->context, &e);
+    }
     (void)wire_read_one(buf_bytes(&status),
                         wire_to_fixed64(PB_CLUSTER_STATUS_RESPONSE_CLUSTER_ID, &id));
     buf_deinit(&status);

@@ -47,8 +47,9 @@ static void predict_series_quota(struct restorer *r, const struct restore_item *
     struct quota_meter m = quota_meter_of(r->plan.catalog, bytes_str(r->database), QUOTA_SERIES);
     struct err e;
     r->plan.series_count += r->pace.slice_series == 0 ? item->counts.series : 0;
-    (void)(quota_meter_check(&m, r->plan.series_count, &e) == ERR_OK ||
-           sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e));
+    if (quota_meter_check(&m, r->plan.series_count, &e) != ERR_OK) {
+        sql_fail_as(r->x->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED, &e);
+    }
 }
 
 static void copy_tables(struct restorer *r)
@@ -72,8 +73,9 @@ static void copy_tables(struct restorer *r)
 
 static void freeze_views(struct restorer *r)
 {
-    (void)(sql_failed(r->x->context) || restore_is_planning(r) ||
-           sql_execution_newest_catalog(r->x, false) != NULL);
+    if (!sql_failed(r->x->context) && !restore_is_planning(r)) {
+        (void)sql_execution_newest_catalog(r->x, false);
+    }
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
         struct restore_item *item = r->items.items[i];
         if (awaits_rows(item) && !restore_is_planning(r)) {
@@ -255,7 +257,9 @@ static void unfreeze_views(struct restorer *r)
 {
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
         const struct restore_item *item = r->items.items[i];
-        (void)(item->is_left_out || !table_is_rollup(item->old) || restore_unfreeze(r, item));
+        if (!item->is_left_out && table_is_rollup(item->old)) {
+            (void)restore_unfreeze(r, item);
+        }
     }
     for (uint32_t i = 0; i < r->items.count && !sql_failed(r->x->context); i++) {
         const struct restore_item *item = r->items.items[i];

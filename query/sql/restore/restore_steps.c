@@ -21,7 +21,9 @@ static void attempt(struct restorer *r, restore_body *body, void *argument)
         }
     } while (sql_transaction_end_attempt(x->transaction));
     r->has_begun |= !sql_failed(x->context) && sql_transaction_size(x->transaction) > 0;
-    (void)(sql_failed(x->context) || sql_transaction_finish(x->transaction, x->context));
+    if (!sql_failed(x->context)) {
+        (void)sql_transaction_finish(x->transaction, x->context);
+    }
     sql_transaction_end_statement(x->transaction);
     if (sql_failed(x->context)) {
         sql_transaction_fail(x->transaction);
@@ -81,8 +83,9 @@ static struct sql_list parse(struct restorer *r, const char *text)
         r->x->context->error = old->error;
     }
     old->error = (struct sql_error){0};
-    (void)(sql_failed(r->x->context) ||
-           sql_parse_statements(r->x->arena, bytes_str(text), &statements));
+    if (!sql_failed(r->x->context)) {
+        (void)!sql_parse_statements(r->x->arena, bytes_str(text), &statements);
+    }
     return statements;
 }
 

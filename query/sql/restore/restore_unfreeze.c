@@ -68,15 +68,21 @@ static int64_t find_complete(struct restorer *r, const struct tsdb_view *v,
         bucket_walk_begin(&stored, s, (struct time_range){first, state->frozen - 1});
         bucket_walk_begin(&computed, s, (struct time_range){first, state->frozen - 1});
         first = rollup_round_up(&state->scale, compare_series(view, &stored, &computed, first));
-        (void)(stored.failure.code == ERR_OK || sql_fail_with(c, &stored.failure));
-        (void)(computed.failure.code == ERR_OK || sql_fail_with(c, &computed.failure));
+        if (stored.failure.code != ERR_OK) {
+            sql_fail_with(c, &stored.failure);
+        }
+        if (computed.failure.code != ERR_OK) {
+            sql_fail_with(c, &computed.failure);
+        }
         restore_report_progress(r, view->name, "series verified", done,
                                 series_set_total(source->series));
     }
     bucket_walk_deinit(&stored);
     bucket_walk_deinit(&computed);
     struct err e;
-    (void)(series_cursor_close(cursor, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(cursor, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
     return first;
 }
 

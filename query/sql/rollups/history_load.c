@@ -94,7 +94,9 @@ static void scan_times(struct load *l, struct tsdb_view *v, struct tsdb_query qu
         }
     }
     tsdb_scan_close(scan);
-    (void)(code == ERR_OK || sql_fail_with(l->context, &e));
+    if (code != ERR_OK) {
+        sql_fail_with(l->context, &e);
+    }
 }
 
 static void survey(struct load *l, struct tsdb_view *v)

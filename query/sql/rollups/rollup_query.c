@@ -599,8 +599,14 @@ static bool check_level(struct analysis *n, bool is_stacked)
     }
     for (uint32_t i = 0; i < n->top->calls.count && sql_continue(n->context); i++) {
         struct sql_plan_call *call = n->top->calls.items[i];
-        (void)(check_condition(n, "FILTER", n->top->left, call->filter) &&
-               (is_stacked ? check_stacked_call(n, call) : check_call(n, call)));
+        if (!check_condition(n, "FILTER", n->top->left, call->filter)) {
+            continue;
+        }
+        if (is_stacked) {
+            (void)check_stacked_call(n, call);
+        } else {
+            (void)check_call(n, call);
+        }
     }
     return !sql_failed(n->context);
 }
@@ -673,7 +679,9 @@ static void analyze_stacked(struct analysis *n)
         (void)set_scale(n);
     } else {
         struct sql_error refusal = set_aside(n);
-        (void)(!sql_failed(n->context) && check_keys(n, true) && set_scale(n));
+        if (!sql_failed(n->context) && check_keys(n, true)) {
+            (void)set_scale(n);
+        }
         n->wish->scale = (struct bucket_scale){d->width, d->origin};
         need_version(n, &refusal);
     }

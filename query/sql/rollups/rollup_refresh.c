@@ -234,9 +234,10 @@ static bool refresh_window(struct sql_call *call)
     const struct table *view = rollup_call_target(call);
     union sql_value time;
     for (size_t i = 1; i <= 2 && view != NULL; i++) {
-        (void)(!argument_is_given(call, i) || call->types[i] == SQL_INTERVAL ||
-               view->declared.rollup.states.has_counted_time ||
-               argument_as(call, i, SQL_TIMESTAMPTZ, &time));
+        if (argument_is_given(call, i) && call->types[i] != SQL_INTERVAL &&
+            !view->declared.rollup.states.has_counted_time) {
+            (void)argument_as(call, i, SQL_TIMESTAMPTZ, &time);
+        }
     }
     if (view != NULL) {
         table_call_later(call, view, ACCESS_DEFINE, refresh_later);

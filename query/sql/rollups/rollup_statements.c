@@ -189,7 +189,9 @@ static void *parse_create(struct sql_parser *p)
         }
     }
     v->query = parse_view_query(p);
-    (void)(sql_accept(p, "with no data") || sql_accept(p, "with data"));
+    if (!sql_accept(p, "with no data")) {
+        (void)sql_accept(p, "with data");
+    }
     return v;
 }
 

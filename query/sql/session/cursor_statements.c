@@ -17,7 +17,9 @@ static void *parse_declare(struct sql_parser *p)
     struct cursor_statement *t = sql_new(p->arena, 1, sizeof *t);
     t->name = sql_parse_name(p);
     t->binary = sql_accept(p, "binary");
-    (void)(sql_accept(p, "insensitive") || sql_accept(p, "asensitive"));
+    if (!sql_accept(p, "insensitive")) {
+        (void)sql_accept(p, "asensitive");
+    }
     if (!sql_accept(p, "no scroll") && sql_at(p, "scroll")) {
         sql_unsupported(p, "a cursor that scrolls backward");
     }
@@ -84,7 +86,9 @@ static void *parse_fetch(struct sql_parser *p)
     static const char *const backward[] = {"prior",    "first",    "last", "absolute",
                                            "relative", "backward", "-",    "0"};
     struct cursor_statement *t = sql_new(p->arena, 1, sizeof *t);
-    (void)(sql_accept(p, "forward") || sql_accept(p, "next"));
+    if (!sql_accept(p, "forward")) {
+        (void)sql_accept(p, "next");
+    }
     for (size_t i = 0; i < SQL_COUNT(backward); i++) {
         if (p->token.kind != SQL_TOKEN_QUOTED && strcmp(p->token.text, backward[i]) == 0) {
             sql_unsupported(p, "moving a cursor other than forward");
@@ -94,7 +98,9 @@ static void *parse_fetch(struct sql_parser *p)
     if (sql_accept(p, "all")) {
         t->count = UINT64_MAX;
     }
-    (void)(sql_accept(p, "from") || sql_accept(p, "in"));
+    if (!sql_accept(p, "from")) {
+        (void)sql_accept(p, "in");
+    }
     t->name = sql_parse_name(p);
     return t;
 }

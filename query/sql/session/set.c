@@ -78,7 +78,9 @@ static struct assignment *new_assignment(struct sql_parser *p)
 static const char *parse_zone_interval(struct sql_parser *p)
 {
     const char *offset = sql_parse_string(p);
-    (void)(sql_accept(p, "hour to minute") || sql_accept(p, "hour"));
+    if (!sql_accept(p, "hour to minute")) {
+        (void)sql_accept(p, "hour");
+    }
     if (offset[strspn(offset, "+-.0123456789")] == 0) {
         return offset;
     }
@@ -146,7 +148,9 @@ struct sql_assignment sql_parse_assignment(struct sql_parser *p)
 static void *parse_set(struct sql_parser *p)
 {
     bool local = sql_accept(p, "local");
-    (void)(local || sql_accept(p, "session"));
+    if (!local) {
+        (void)sql_accept(p, "session");
+    }
     struct assignment *a = new_assignment(p);
     a->local = local;
     if (sql_accept(p, "authorization default") || sql_accept(p, "role none")) {

@@ -112,7 +112,9 @@ static bool parse_old_option(struct sql_parser *p, struct copy *copy)
     for (size_t i = DELIMITER; i <= FREEZE; i++) {
         if (sql_accept(p, option_names[i])) {
             bool has_value = i != HEADER && i != FREEZE;
-            (void)(has_value && sql_accept(p, "as"));
+            if (has_value) {
+                (void)sql_accept(p, "as");
+            }
             give(p, copy, (enum option)i, has_value ? sql_parse_string(p) : NULL);
             return true;
         }

@@ -266,8 +266,9 @@ static void feed(struct copy_in *in, struct bytes data)
     buf_deinit(&converted);
     if (code != ERR_OK) {
         write_rows(in);
-        (void)(in->reader.finished ||
-               sql_fail(in->x->context, SQLSTATE_UNTRANSLATABLE_CHARACTER, "%s", e.text));
+        if (!in->reader.finished) {
+            sql_fail(in->x->context, SQLSTATE_UNTRANSLATABLE_CHARACTER, "%s", e.text);
+        }
     }
 }
 
@@ -292,7 +293,9 @@ static void read_data(struct copy_in *in, const struct sql_client *client)
         }
         write_rows(in);
     }
-    (void)(sql_row_writer_finish(in->writer) && in->in_batches && commit_batch(in));
+    if (sql_row_writer_finish(in->writer) && in->in_batches) {
+        (void)commit_batch(in);
+    }
     sql_date_trial_deinit(&in->trial);
     warn_of_dates(in);
     tell_of_skipped_rows(in);

@@ -107,7 +107,9 @@ static void put_binary_row(struct copy_out *out, const struct sql_vector *column
         size_t start = out->row.size;
         if (!sql_is_null(columns[i], row)) {
             sql_binary_format(query->columns[i].type, columns[i].values[row], &out->row);
-            (void)(out->encoding == NULL || convert(out, start, query->columns[i].type));
+            if (out->encoding != NULL) {
+                (void)convert(out, start, query->columns[i].type);
+            }
             bytes_put_u32(out->row.data + start - 4,
                           __builtin_bswap32((uint32_t)(out->row.size - start)));
         }

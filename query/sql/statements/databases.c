@@ -204,7 +204,9 @@ static void *parse_drop(struct sql_parser *p)
     d->name = sql_parse_name(p);
     d->cascade =
         sql_accept(p, "cascade") || sql_accept(p, "with ( force )") || sql_accept(p, "( force )");
-    (void)(d->cascade || sql_accept(p, "restrict"));
+    if (!d->cascade) {
+        (void)sql_accept(p, "restrict");
+    }
     return d;
 }
 

@@ -131,7 +131,9 @@ bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
 
 uint64_t sql_parse_period(struct sql_parser *p)
 {
-    (void)(sql_accept(p, "=") || sql_accept(p, "to"));
+    if (!sql_accept(p, "=")) {
+        (void)sql_accept(p, "to");
+    }
     sql_accept(p, "interval");
     struct sql_token token = sql_advance(p);
     const struct duration_rules rules = {.ms_max = UINT64_MAX, .capital_m = true};

@@ -222,7 +222,9 @@ static void bind_insert(struct sql_binding *b)
     if (insert->literals == NULL) {
         plan->query = sql_binding_query(b, with_defaults(b->arena, insert->select, targets),
                                         targets->columns, targets->count);
-        (void)(plan->query != NULL && fit_width(c, insert, targets, plan->query->column_count));
+        if (plan->query != NULL) {
+            (void)fit_width(c, insert, targets, plan->query->column_count);
+        }
     } else if (fit_width(c, insert, targets, insert->literals->width)) {
         sql_literal_rows_bind(insert->literals, targets, b);
     }

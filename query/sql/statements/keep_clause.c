@@ -466,9 +466,11 @@ void keep_set_default(struct sql_execution *x, const char *name, const char *tex
         if (k->policy.level_count > 0) {
             (void)propose(x, name, k, 0, false);
         } else if (check_database_levels(c, name, k)) {
-            (void)(has_database_steps(x) && k->rows_ms > 0
-                       ? propose(x, name, k, 0, true)
-                       : set_default_retention(x, name, k->rows_ms));
+            if (has_database_steps(x) && k->rows_ms > 0) {
+                (void)propose(x, name, k, 0, true);
+            } else {
+                (void)set_default_retention(x, name, k->rows_ms);
+            }
         }
     }
 }

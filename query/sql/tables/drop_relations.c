@@ -64,7 +64,9 @@ static void run_drop(struct sql_execution *x)
 {
     const struct drop_statement *s = x->tree;
     struct sql_removal r = {.x = x, .cascades = s->cascades};
-    (void)(check_concurrent(x, s->is_concurrent) && sql_execution_newest_catalog(x, false));
+    if (check_concurrent(x, s->is_concurrent)) {
+        (void)sql_execution_newest_catalog(x, false);
+    }
     /* Look up all names first, so that a missing relation is reported before any other error. */
     struct sql_named *found = sql_new(x->arena, s->names.count, sizeof *found);
     for (uint32_t i = 0; i < s->names.count && sql_continue(x->context); i++) {

@@ -336,7 +336,9 @@ static void *parse_create_unique(struct sql_parser *p)
 static void run_create(struct sql_execution *x)
 {
     const struct index_statement *s = x->tree;
-    (void)(check_concurrent(x, s->is_concurrent) && sql_execution_newest_catalog(x, false));
+    if (check_concurrent(x, s->is_concurrent)) {
+        (void)sql_execution_newest_catalog(x, false);
+    }
     struct sql_named named = sql_named_find(x, s->name, SQL_RELATION_ANY, false);
     const struct table *t = named.table;
     struct table_draft d;
@@ -396,12 +398,16 @@ static void run_reindex(struct sql_execution *x)
 {
     const struct index_statement *s = x->tree;
     struct sql_context *c = x->context;
-    (void)(check_concurrent(x, s->is_concurrent) && sql_execution_newest_catalog(x, false));
+    if (check_concurrent(x, s->is_concurrent)) {
+        (void)sql_execution_newest_catalog(x, false);
+    }
     if (s->kind == SQL_RELATION_ANY) {
         sql_need_rights(c, c->target_rights, c->settings->database, "");
     } else {
         struct sql_named named = sql_named_find(x, s->name, SQL_RELATION_ANY, false);
-        (void)(named.table != NULL && sql_named_is(c, named, s->kind));
+        if (named.table != NULL) {
+            (void)sql_named_is(c, named, s->kind);
+        }
     }
     if (!sql_failed(c)) {
         sql_notify(x,

@@ -73,10 +73,14 @@ static void load_level(const struct load *l, const struct table *level, int64_t 
         rollup_record_put_own_tags(bucket_writer_begin_series(&k.writer, end),
                                    series_tags(s, l->v->index), l->table);
         bucket_copy_series(&k);
-        (void)(source.failure.code == ERR_OK || sql_fail_with(c, &source.failure));
+        if (source.failure.code != ERR_OK) {
+            sql_fail_with(c, &source.failure);
+        }
     }
     struct err e;
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
     bucket_copy_end(&k);
     bucket_converter_close(k.converter);
     bucket_walk_deinit(&source);

@@ -49,7 +49,9 @@ static void parse_add(struct sql_parser *p, struct table_action *a)
 static void parse_drop(struct sql_parser *p, struct table_action *a)
 {
     bool is_constraint = sql_accept(p, "constraint");
-    (void)(is_constraint || accept_tag(p));
+    if (!is_constraint) {
+        (void)accept_tag(p);
+    }
     a->tolerant = sql_accept(p, "if exists");
     parse_subject(p, a, is_constraint ? ACTION_DROP_CONSTRAINT : ACTION_DROP_COLUMN);
     a->cascades = sql_parse_cascade(p);

@@ -20,8 +20,9 @@ static const char *answer(struct session_client *c, const char *query, uint32_t 
     const struct sql_bind_request request = {
         .portal = "", .statement = "", .arguments = &argument, .argument_count = 1};
     c->described = true;
-    (void)(sql_session_bind(c->session, &request) &&
-           sql_session_execute(c->session, "", 0, &suspended));
+    if (sql_session_bind(c->session, &request)) {
+        (void)sql_session_execute(c->session, "", 0, &suspended);
+    }
     sql_session_sync(c->session);
     return session_output(c);
 }

@@ -255,9 +255,10 @@ static const char *run_prepared(struct session_client *c, const char *text, cons
     struct sql_argument arguments[] = {{.data = bytes_str(first)}, {.data = bytes_str(second)}};
     struct sql_bind_request bind = {"", "", arguments, SQL_COUNT(arguments), NULL, 0};
     bool suspended = false;
-    (void)(sql_session_parse(c->session, "", bytes_str(text), NULL, 0) &&
-           sql_session_bind(c->session, &bind) &&
-           sql_session_execute(c->session, "", 0, &suspended));
+    if (sql_session_parse(c->session, "", bytes_str(text), NULL, 0) &&
+        sql_session_bind(c->session, &bind)) {
+        (void)sql_session_execute(c->session, "", 0, &suspended);
+    }
     sql_session_flush(c->session);
     return session_output(c);
 }

@@ -265,8 +265,9 @@ static bool await_reopening(struct sql_transaction *t, struct sql_context *c,
     const struct lock lock = {
         .key = table_relation_id(table), .space = LOCK_SPACE_TABLE, .mode = LOCK_ROW_EXCLUSIVE};
     const struct lock_request request = {&lock, 1, LOCK_WAIT, NULL};
-    (void)(sql_locks_acquire(t->locks, c, &request, table->name, NULL) &&
-           sql_locks_catch_up(t->locks, c));
+    if (sql_locks_acquire(t->locks, c, &request, table->name, NULL)) {
+        (void)sql_locks_catch_up(t->locks, c);
+    }
     while (sql_continue(c) && closed_index_of(t, table->id) == table->declared.closed_index) {
         t->backend->pause(t->backend->self, POLL_MS);
     }
@@ -288,7 +289,9 @@ bool sql_transaction_stop_writers(struct sql_transaction *t, struct sql_context 
         const struct table_control k = {
             .action = CONTROL_CLOSE, .table_id = shared->id, .table_version = shared->version};
         (void)sql_transaction_await_closure(t, c, shared);
-        (void)(sql_failed(c) || propose(t, c, k, shared) != 0);
+        if (!sql_failed(c)) {
+            (void)propose(t, c, k, shared);
+        }
     }
     catalog_unref(applied);
     return !sql_failed(c);

@@ -67,7 +67,9 @@ static void *parse_start(struct sql_parser *p)
 
 static void *parse_begin(struct sql_parser *p)
 {
-    (void)(sql_accept(p, "work") || sql_accept(p, "transaction"));
+    if (!sql_accept(p, "work")) {
+        (void)sql_accept(p, "transaction");
+    }
     return parse_modes(p, false);
 }
 
@@ -111,7 +113,9 @@ static void *parse_end(struct sql_parser *p)
         return refuse_two_phases(p);
     }
     struct control *k = sql_new(p->arena, 1, sizeof *k);
-    (void)(sql_accept(p, "work") || sql_accept(p, "transaction"));
+    if (!sql_accept(p, "work")) {
+        (void)sql_accept(p, "transaction");
+    }
     k->chain = !sql_accept(p, "and no chain") && sql_accept(p, "and chain");
     return k;
 }

@@ -346,8 +346,9 @@ bool sql_transaction_write(struct sql_transaction *t, struct sql_context *c,
         write_batch_read(&t->batch, c->catalog, buf_bytes(request), &e) != ERR_OK) {
         sql_fail_with(c, &e);
     }
-    (void)(sql_failed(c) ||
-           sql_row_rules_apply(t, c, table, (struct bytes){0}, buf_bytes(request)));
+    if (!sql_failed(c)) {
+        (void)sql_row_rules_apply(t, c, table, (struct bytes){0}, buf_bytes(request));
+    }
     return sql_merge_checks_apply_to(table)
                ? sql_merge_checks_write(t, c, table, request)
                : sql_transaction_add_step(t, c, table, STEP_WRITE, request);

@@ -236,7 +236,9 @@ static bool repeat_control(struct sql_transaction *t, struct sql_context *c,
             catalog_unref(refused);
             refused = catalog_ref(applied);
             is_done = try_control(t, c, shared, call, &e);
-            (void)(is_done || sql_failed(c) || catch_up(t, c));
+            if (!is_done && !sql_failed(c)) {
+                (void)catch_up(t, c);
+            }
         }
         catalog_unref(applied);
     }

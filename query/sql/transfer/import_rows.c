@@ -648,7 +648,9 @@ void import_file_close(struct import_file *f)
     if (is_running(f)) {
         store_held_rows(f);
     }
-    (void)(is_running(f) && sql_row_writer_finish(f->writer));
+    if (is_running(f)) {
+        (void)sql_row_writer_finish(f->writer);
+    }
     pass_error(f);
     flush_rejects(f);
     if (!is_running(f)) {

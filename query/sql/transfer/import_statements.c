@@ -48,7 +48,9 @@ static void parse_setval(struct sql_parser *p, struct import_statement *s)
     }
     buf_deinit(&number);
     s->counter.is_used = !sql_accept(p, ", false");
-    (void)(s->counter.is_used && sql_accept(p, ", true"));
+    if (s->counter.is_used) {
+        (void)sql_accept(p, ", true");
+    }
     sql_expect(p, ")");
 }
 
@@ -156,8 +158,9 @@ static void set_sequence(struct importer *im, const struct import_statement *s)
     if (catalog_find(c->catalog, bytes_str(im->database), bytes_str(s->relation), &t, NULL) !=
             ERR_OK ||
         !table_is_sequence(t)) {
-        (void)(im->creates && sql_fail(c, SQLSTATE_UNDEFINED_TABLE,
-                                       "sequence \"%s\" does not exist", s->relation));
+        if (im->creates) {
+            sql_fail(c, SQLSTATE_UNDEFINED_TABLE, "sequence \"%s\" does not exist", s->relation);
+        }
         return;
     }
     const struct sequence_options *o = &t->declared.sequence;
@@ -241,7 +244,9 @@ static bool commit_statement(struct importer *im, const struct import_statement 
         is_done = !sql_failed(c) && s->role <= IMPORT_CREATES_TABLE &&
                   sql_transaction_size(x->transaction) == 0;
     } while (!is_done && sql_transaction_end_attempt(x->transaction));
-    (void)(sql_failed(c) || sql_transaction_finish(x->transaction, c));
+    if (!sql_failed(c)) {
+        (void)sql_transaction_finish(x->transaction, c);
+    }
     sql_transaction_end_statement(x->transaction);
     if (is_done && sqlstate_is(c->error.state, SQLSTATE_SERIALIZATION_FAILURE)) {
         c->error = (struct sql_error){0};

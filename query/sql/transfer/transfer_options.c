@@ -159,7 +159,9 @@ void transfer_notice_ignored(struct sql_execution *x, const struct transfer_opti
 uint64_t transfer_number(const struct transfer_options *o, enum transfer_option option,
                          uint64_t otherwise)
 {
-    (void)(transfer_has(o, option) && value_text_uint64(bytes_str(o->values[option]), &otherwise));
+    if (transfer_has(o, option)) {
+        (void)value_text_uint64(bytes_str(o->values[option]), &otherwise);
+    }
     return otherwise;
 }
 

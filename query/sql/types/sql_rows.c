@@ -67,7 +67,9 @@ static bool reserve(struct sql_rows *r, size_t more)
 
 void sql_rows_reserve(struct sql_rows *r, size_t count)
 {
-    (void)(count <= r->capacity || set_capacity(r, count));
+    if (count > r->capacity) {
+        (void)set_capacity(r, count);
+    }
 }
 
 void sql_rows_trim(struct sql_rows *r)

@@ -48,7 +48,9 @@ static unsigned parse_rights(struct sql_parser *p, bool *has_usage)
             sql_syntax_error(p);
         }
         sql_advance(p);
-        (void)(right == ACCESS_ALL && sql_accept(p, "privileges"));
+        if (right == ACCESS_ALL) {
+            (void)sql_accept(p, "privileges");
+        }
         if (sql_at(p, "(")) {
             refuse(p, "a privilege on columns", "Grant it on the table.");
         }
@@ -77,7 +79,9 @@ static void parse_objects(struct sql_parser *p, struct grant *g)
     }
     bool of_databases = accept_object_kind(p, "database");
     g->of_sequences = !of_databases && accept_object_kind(p, "sequence");
-    (void)(of_databases || g->of_sequences || sql_accept(p, "table"));
+    if (!of_databases && !g->of_sequences) {
+        (void)sql_accept(p, "table");
+    }
     do {
         if (of_databases) {
             sql_list_add(p->arena, &g->databases, (void *)(uintptr_t)sql_parse_name(p));
@@ -112,7 +116,9 @@ static struct grant *parse(struct sql_parser *p, bool revokes)
     if (sql_at(p, "with")) {
         refuse(p, "the grant option", "Only admins grant privileges.");
     }
-    (void)(revokes && (sql_accept(p, "cascade") || sql_accept(p, "restrict")));
+    if (revokes && !sql_accept(p, "cascade")) {
+        (void)sql_accept(p, "restrict");
+    }
     uint64_t object_count = g->rights == 0 ? 1 : g->databases.count + g->tables.count;
     if (object_count * g->users.count > CHANGES_MAX) {
         sql_fail(p->arena->context, SQLSTATE_PROGRAM_LIMIT_EXCEEDED,

@@ -48,7 +48,9 @@ static bool parse_switch(struct sql_parser *p)
     if (p->token.kind != SQL_TOKEN_WORD && !sql_at(p, ",") && !sql_at(p, ")")) {
         return sql_parse_integer(p) != 0;
     }
-    (void)(sql_accept(p, "true") || sql_accept(p, "on"));
+    if (!sql_accept(p, "true")) {
+        (void)sql_accept(p, "on");
+    }
     return true;
 }
 

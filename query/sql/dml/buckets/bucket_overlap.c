@@ -110,11 +110,17 @@ static void search_series(struct overlap_search *s,
         bucket_walk_begin(&s->level, series, s->of->times);
         bucket_walk_begin(&s->view, series, s->of->times);
         visit(s, series->key);
-        (void)(s->level.failure.code == ERR_OK || sql_fail_with(c, &s->level.failure));
-        (void)(s->view.failure.code == ERR_OK || sql_fail_with(c, &s->view.failure));
+        if (s->level.failure.code != ERR_OK) {
+            sql_fail_with(c, &s->level.failure);
+        }
+        if (s->view.failure.code != ERR_OK) {
+            sql_fail_with(c, &s->view.failure);
+        }
     }
     struct err e;
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
 }
 
 int64_t bucket_overlap_find(const struct bucket_overlap *o)

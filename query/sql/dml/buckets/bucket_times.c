@@ -34,8 +34,9 @@ static void bind_buckets(void *argument)
 struct view_buckets sql_view_buckets(struct sql_arena *a, const struct table *view)
 {
     struct bucket_search s = {a, {.view = view, .unit = 1}};
-    (void)(sql_failed(a->context) || table_is_history(view) ||
-           sql_guard_run(a->context, bind_buckets, &s));
+    if (!sql_failed(a->context) && !table_is_history(view)) {
+        (void)sql_guard_run(a->context, bind_buckets, &s);
+    }
     return s.found;
 }
 

@@ -64,5 +64,7 @@ struct bucket_words bucket_walk_current(struct bucket_walk *w)
 
 void bucket_walk_check(const struct bucket_walk *w)
 {
-    (void)(w->failure.code == ERR_OK || sql_fail_with(w->context, &w->failure));
+    if (w->failure.code != ERR_OK) {
+        sql_fail_with(w->context, &w->failure);
+    }
 }

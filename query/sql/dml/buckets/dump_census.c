@@ -109,7 +109,9 @@ static uint64_t digest_of(struct sql_context *c, const struct tsdb_view *v,
     bucket_walk_deinit(&wanted);
     bucket_walk_deinit(&excepted);
     struct err e;
-    (void)(series_cursor_close(all, ERR_OK, &e) == ERR_OK || sql_fail_with(c, &e));
+    if (series_cursor_close(all, ERR_OK, &e) != ERR_OK) {
+        sql_fail_with(c, &e);
+    }
     return digest;
 }
 

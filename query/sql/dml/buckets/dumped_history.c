@@ -398,9 +398,10 @@ static void put_record(struct load *l, struct bytes record, struct buf *body)
         note_tags(l);
         if (l->view != NULL) {
             keep_finer_buckets(l);
-            (void)(view_find_series(l->view, l->table, buf_bytes(&l->record.key), &l->series, &e) ==
-                       ERR_OK ||
-                   sql_fail_with(l->context, &e));
+            if (view_find_series(l->view, l->table, buf_bytes(&l->record.key), &l->series, &e) !=
+                ERR_OK) {
+                sql_fail_with(l->context, &e);
+            }
             note_hidden_buckets(l);
         }
     }

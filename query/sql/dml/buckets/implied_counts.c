@@ -142,7 +142,9 @@ void sql_put_exported_record(struct sql_context *c, const struct table *view, st
     if (old != NULL && record_fits(record, old, source)) {
         struct err e;
         converter = bucket_converter_open(&old->declared.rollup, d, source, NULL);
-        (void)(bucket_convert_record(converter, &record, &e) == ERR_OK || sql_fail_with(c, &e));
+        if (bucket_convert_record(converter, &record, &e) != ERR_OK) {
+            sql_fail_with(c, &e);
+        }
     }
     if (is_first) {
         sql_tell_of_loaded_buckets(c, view, record);

@@ -119,7 +119,9 @@ const struct series *sql_target_windows_find(struct sql_target_windows *t, struc
     const struct series *s = ended_scan_find(&t->lookup, hash, key);
     struct err e;
     if (s == NULL) {
-        (void)(ended_scan_end(&t->lookup, &e) == ERR_OK || sql_fail_with(c, &e));
+        if (ended_scan_end(&t->lookup, &e) != ERR_OK) {
+            sql_fail_with(c, &e);
+        }
         ended_scan_init(&t->lookup, t->view, t->table, series_all());
     }
     sql_guard_resume(was_paused);

@@ -128,7 +128,9 @@ const struct table *sql_relation_exchange(struct sql_execution *x, const struct 
                            : sql_transaction_add_definition(t, x->context, &step, &refusal);
     buf_deinit(&encoded);
     if (!ok) {
-        (void)(sql_failed(x->context) || fail_refusal(x, &refusal));
+        if (!sql_failed(x->context)) {
+            (void)fail_refusal(x, &refusal);
+        }
         return NULL;
     }
     sql_relation_use_catalog(
