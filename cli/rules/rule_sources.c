@@ -196,7 +196,7 @@ static bool widen_equal_names(struct rule_sources *s)
 }
 
 /* Counts the files whose path ends with a stored name, and that have one of its rules. */
-static size_t count_heirs(const struct rule_sources *s, const char *name)
+static size_t count_matching_files(const struct rule_sources *s, const char *name)
 {
     size_t count = 0;
     for (const struct rule_source *f = s->items; f < s->items + s->count; f++) {
@@ -219,7 +219,7 @@ static void adopt_stored_name(struct rule_sources *s, struct rule_source *f)
         if (o.stored_count == 0 || (end != own && count_named(s, end) > 0)) {
             continue;
         }
-        if (end <= own || (o.shares_rule && count_heirs(s, end) == 1)) {
+        if (end <= own || (o.shares_rule && count_matching_files(s, end) == 1)) {
             chosen = end;
         }
     }

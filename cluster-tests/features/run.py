@@ -42,7 +42,7 @@ class Finding(Exception):
         self.kind, self.facts = kind, facts
 
 
-class Astray(Exception):
+class OutsideModel(Exception):
     """The model cannot follow, as after some known faults. The script then ends."""
 
 
@@ -201,7 +201,7 @@ class Run:
     def fail(self, kind, detail, *facts):
         """The same for a state that the model cannot follow."""
         self.report(kind, detail, *facts)
-        raise Astray(kind)
+        raise OutsideModel(kind)
 
     def note(self, table, *features):
         """For the table of pairs."""

@@ -13,7 +13,7 @@ import imports
 import reads
 import undo
 import upkeep
-from run import Astray, Run
+from run import OutsideModel, Run
 from step import STEPS, Dice, Step
 
 ROUNDS = 24
@@ -115,7 +115,7 @@ class Script:
             for run in self.runs.values():
                 run.step, run.before, run.facts, run.sources = Step(), run.db.copy(), {"end"}, {}
                 audit.audit(run, everything=True)
-        except Astray:
+        except OutsideModel:
             self.is_cut_short = True
         finally:
             for run in self.runs.values():

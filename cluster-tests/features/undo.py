@@ -12,7 +12,7 @@ from audit import AS_THEY_WERE, DIFFERING
 from changes import Delete, DropChunks, Expire, Truncate, Update, Write, note_announcements
 from definitions import Drop, DropDatabase, begin_history
 from model import floor, timestamp
-from run import GAP, QUOTAS, Astray, index_of
+from run import GAP, QUOTAS, OutsideModel, index_of
 from step import Step, step
 
 REFUSALS = ("55000", "42804", "42P07")
@@ -134,7 +134,7 @@ class Restore(Step):
                 i for i, entry in enumerate(run.journal) if entry.index < int(found[1]))
             if not self.label and position in run.midways and (
                     int(found[1]) >= run.midways[position] or "of its own" in reply.error):
-                raise Astray("the model has no state between the two commits of a Race")
+                raise OutsideModel("the model has no state between the two commits of a Race")
         if position is not None:
             Judge(run, self, reply, position).judge()
         elif not reply.error.startswith(NO_CHECKPOINT):
@@ -205,14 +205,14 @@ class Judge:
             facts = self.facts_of(name, source, live) | (
                 {"two tables for a name"} if names.count(name) > 1 else set())
             run.facts |= facts if self.statement.table else set()
-            is_heir = live and live.lineage == source.lineage
-            refusal = f'cannot restore table "{name}": ' + "(?!the name)" * bool(is_heir)
+            is_descendant = live and live.lineage == source.lineage
+            refusal = f'cannot restore table "{name}": ' + "(?!the name)" * bool(is_descendant)
             if live and live.kind.duplicates == "add" and "other storage" in facts:
                 run.told([name], "was dropped and added again")
             if error and (self.statement.table or run.told([name], refusal)):
                 self.judge_refusal(name, source, facts)
                 run.told(source.views, "cannot restore")
-            elif names.count(name) > 1 and not is_heir:
+            elif names.count(name) > 1 and not is_descendant:
                 run.fail("no refusal", f"{name} is the name of another old table", *facts)
             else:
                 self.restore(name, source, live, facts)
@@ -310,7 +310,7 @@ class Judge:
             run.told(words="the copy lacks any rows that arrived under the shorter retention")
         if live and (live.has_sites, live.kind.constants) != (
                 source.has_sites, source.kind.constants):
-            raise Astray("the model has no table with the fields of two kinds")
+            raise OutsideModel("the model has no table with the fields of two kinds")
         run.note(table, "RESTORE")
         note_announcements(run, name)
         self.judge_counts(name, outcome, facts)
@@ -325,7 +325,7 @@ class Judge:
         old_ids = {row.id for row in source.rows}
         if any(isinstance(entry.step, Expire) and {row.id for row in before.rows} - old_ids
                for entry, before, _ in changes):
-            raise Astray("the model does not know which later rows come back")
+            raise OutsideModel("the model does not know which later rows come back")
 
     def explain_moves(self, name, source, live):
         """A new row may be an updated copy of a missing one. In an ordinary table without a key,

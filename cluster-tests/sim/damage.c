@@ -151,10 +151,10 @@ static bool may_be_committed(const struct world *w, const struct sights *s, uint
     return applied || holders > w->node_count / 2;
 }
 
-/* Returns the last index that may be committed, and sets *witness to a node that held it. By Raft's
+/* Returns the last index that may be committed, and sets *holder to a node that held it. By Raft's
  * Log Matching, all earlier entries of that log may be committed too. The highest term wins,
  * because an older term at a higher index is a leftover on a lagging node. */
-static uint64_t find_last(const struct world *w, const struct sights *s, size_t *witness)
+static uint64_t find_last(const struct world *w, const struct sights *s, size_t *holder)
 {
     uint64_t last = 0;
     uint64_t last_term = 0;
@@ -162,7 +162,7 @@ static uint64_t find_last(const struct world *w, const struct sights *s, size_t 
         for (size_t i = 0; i < w->node_count; i++) {
             uint64_t term = held_term(s->before, i, index);
             if (term > last_term && may_be_committed(w, s, index, term)) {
-                *witness = i;
+                *holder = i;
                 last = index;
                 last_term = term;
             }
@@ -174,11 +174,11 @@ static uint64_t find_last(const struct world *w, const struct sights *s, size_t 
 uint64_t damage_lost(const struct world *w, const struct damage_view *before,
                      const struct damage_view *after)
 {
-    size_t witness = 0;
-    uint64_t last = find_last(w, &(struct sights){before, after}, &witness);
+    size_t holder = 0;
+    uint64_t last = find_last(w, &(struct sights){before, after}, &holder);
     CHECK(last > 0);
     for (uint64_t index = after->checkpoint + 1; index <= last; index++) {
-        uint64_t term = held_term(before, witness, index); /* 0: already truncated on the witness */
+        uint64_t term = held_term(before, holder, index); /* 0: already truncated on the holder */
         bool held = false;
         for (size_t i = 0; i < w->node_count && !held; i++) {
             uint64_t left = held_term(after, i, index);

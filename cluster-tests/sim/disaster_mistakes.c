@@ -66,9 +66,9 @@ static void recover_old_copy(struct disaster *d)
         disaster_crash(d, original);
         await_health(d);
     }
-    const struct node *witness = original->node;
-    uint64_t id = member_hard(witness->member)->directory_id;
-    uint64_t configuration_index = member_configuration(witness->member)->index;
+    const struct node *current = original->node;
+    uint64_t id = member_hard(current->member)->directory_id;
+    uint64_t configuration_index = member_configuration(current->member)->index;
 
     disaster_crash(d, host);
     struct fake_disk *own = host->node->disk;
@@ -77,9 +77,9 @@ static void recover_old_copy(struct disaster *d)
     d->drops_older_hellos = disaster_one_in(d, 2);
     insist(d, (struct disaster_command){.endpoints = 1, .original = original->node});
     await_health(d);
-    if (member_hard(witness->member)->directory_id != id ||
-        member_configuration(witness->member)->index != configuration_index) {
-        world_fail(w, "an old copy of %s has changed the members", witness->name);
+    if (member_hard(current->member)->directory_id != id ||
+        member_configuration(current->member)->index != configuration_index) {
+        world_fail(w, "an old copy of %s has changed the members", current->name);
     }
 
     disaster_crash(d, host);

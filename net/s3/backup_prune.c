@@ -105,8 +105,8 @@ static enum err_code remove_records(struct pruning *p, struct err *e)
         }
         p->result->removed_count += code == ERR_OK ? 1 : 0;
     }
-    for (size_t i = 0; i < s->strays.count && code == ERR_OK; i++) {
-        const char *name = s->strays.items[i].name;
+    for (size_t i = 0; i < s->unpaired.count && code == ERR_OK; i++) {
+        const char *name = s->unpaired.items[i].name;
         if (strtoull(name, NULL, 10) <= backup_series_sequence(s)) {
             code = remove_object(p, backup_series_record_url(s, name, url), e);
         }

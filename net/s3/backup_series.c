@@ -49,7 +49,7 @@ static void sort_in(struct backup_series *s, const struct object_listing *all,
         return;
     }
     if (object_listing_find(all, is_record ? mark : id) == NULL) {
-        object_listing_add(&s->strays, bytes_str(entry->name), *entry);
+        object_listing_add(&s->unpaired, bytes_str(entry->name), *entry);
     } else if (is_record) {
         s->chosen = s->backups.count;
         object_listing_add(&s->backups, bytes_str(id), *entry);
@@ -113,7 +113,7 @@ void backup_series_deinit(struct backup_series *s)
 {
     bucket_lock_release(&s->lock);
     object_listing_deinit(&s->backups);
-    object_listing_deinit(&s->strays);
+    object_listing_deinit(&s->unpaired);
 }
 
 uint64_t backup_series_sequence(const struct backup_series *s)

@@ -27,7 +27,7 @@ struct backup_series {
     char place[IO_PATH_MAX];
     struct object_listing backups; /* the complete backups, by id, oldest first */
     /* Records without a ".complete" marker, and markers without a record. */
-    struct object_listing strays;
+    struct object_listing unpaired;
     size_t chosen; /* the backup that the URL names; by default the newest */
     struct bucket_lock lock;
     /* Called after each chunk that is verified. May be NULL. */

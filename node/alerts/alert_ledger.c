@@ -467,24 +467,25 @@ void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
         if (l->active_size + size_of(a) > ALERTS_ACTIVE_SIZE_MAX) {
             return;
         }
-        struct alert_source heir = *source;
-        heir.origin = a->origin;
-        heir.for_ms = a->phase == ALERT_FIRING ? 0 : INT64_MAX;
-        struct alert *copy = see(
-            l, NULL, &heir, &(struct sighting){a->labels, a->annotations, a->value}, a->fired_ms);
+        struct alert_source successor = *source;
+        successor.origin = a->origin;
+        successor.for_ms = a->phase == ALERT_FIRING ? 0 : INT64_MAX;
+        struct alert *copy =
+            see(l, NULL, &successor, &(struct sighting){a->labels, a->annotations, a->value},
+                a->fired_ms);
         copy->since_ms = a->since_ms;
         set->items[set->count++] = copy;
     }
 }
 
 void alert_ledger_hand_over(struct alert_ledger *l, struct alert_set *set,
-                            const struct alert_set *heir, int64_t now_ms)
+                            const struct alert_set *successor, int64_t now_ms)
 {
     size_t kept_count = 0;
     for (size_t i = 0; i < set->count; i++) {
         struct alert *a = set->items[i];
-        const struct alert *next = heir != NULL ? alert_set_find(heir, a->labels) : NULL;
-        if (heir == NULL ||
+        const struct alert *next = successor != NULL ? alert_set_find(successor, a->labels) : NULL;
+        if (successor == NULL ||
             (next != NULL && next->phase >= a->phase && (a->urls & ~next->urls) == 0)) {
             move(l, a, end_of(a), now_ms);
         } else {

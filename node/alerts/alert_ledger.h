@@ -146,9 +146,9 @@ void alert_ledger_update(struct alert_ledger *l, struct alert_set *set,
 /* If the set of a new source is empty, fills it with copies of another's alerts, as far as they fit. */
 void alert_ledger_inherit(struct alert_ledger *l, struct alert_set *set,
                           const struct alert_source *source, const struct alert_set *from);
-/* Ends the alerts of a removed source that 'heir' continues. With NULL, it ends all. */
+/* Ends the alerts of a removed source that 'successor' continues. With NULL, it ends all. */
 void alert_ledger_hand_over(struct alert_ledger *l, struct alert_set *set,
-                            const struct alert_set *heir, int64_t now_ms);
+                            const struct alert_set *successor, int64_t now_ms);
 /* An Alertmanager knows an alert only by its labels. So this stops the repeats of an end whose
  * labels fire again. If they fire for another source, the end is not sent to it at all. A webhook
  * may also track the group, so it gets that end when the other source's alert has ended too. */

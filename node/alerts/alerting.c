@@ -97,7 +97,7 @@ static void sweep(struct alerting *a)
 {
     uint64_t before = count_dropped(a);
     a->sweep_ms = a->monotonic_ms + SWEEP_MS;
-    bequests_sweep(a);
+    held_alerts_sweep(a);
     alert_ledger_sweep(&a->rules.ledger, a->now_ms);
     alert_ledger_sweep(&a->health_ledger, a->now_ms);
     if (count_dropped(a) > before) {

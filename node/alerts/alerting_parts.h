@@ -51,7 +51,7 @@ struct rule_states {
     size_t count;
     struct scheduler scheduler; /* has a job for each group */
     struct alert_ledger ledger;
-    struct bequest *bequests;
+    struct held_set *held;
     uint64_t run_count;
     bool has_recorded; /* since the last heartbeat */
     /* Another node may have taken over during a freeze. So nothing is sent until a read of the
@@ -81,7 +81,7 @@ struct alerting {
 };
 
 struct rule_state *rule_states_find(const struct rule_states *s, uint64_t id); /* or NULL */
-/* Takes the rules. The alerts of rules that are gone or paused resolve, or become bequests. */
+/* Takes the rules. The alerts of rules that are gone or paused resolve, or are held. */
 void rule_states_replace(struct alerting *a, struct rule_list *rules);
 void rule_states_load_alerts(struct alerting *a, struct bytes stored);
 void rule_states_forget(struct rule_states *s);
@@ -103,20 +103,21 @@ void rule_state_update(struct alerting *a, struct rule_state *s, const struct ru
 /* Ends a run. 'error' is "" after a success. */
 void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *error);
 
-/* --- bequests.c: the alerts of removed rules, which rules of the same name may continue --- */
+/* --- held_alerts.c: the alerts of removed rules, which a rule of that name may continue --- */
 
 /* Returns the set for the alerts of a source, and creates it if there is none. */
-struct alert_set *bequests_add(struct alerting *a, uint64_t source);
+struct alert_set *held_alerts_add(struct alerting *a, uint64_t source);
 /* Removes the set of a source that has returned. The caller owns it, and it may be empty. */
-struct alert_set bequests_take(struct rule_states *s, uint64_t source);
-const struct alert *bequests_find(const struct rule_states *s, struct bytes labels); /* or NULL */
+struct alert_set held_alerts_take(struct rule_states *s, uint64_t source);
+/* Returns the oldest held alert with these labels, or NULL. */
+const struct alert *held_alerts_find(const struct rule_states *s, struct bytes labels);
 /* Returns TidemarkRuleFailing of a removed rule with this rule's name, or NULL. */
-const struct alert *bequests_find_failure(const struct rule_states *s, const struct rule *r);
-/* Ends the alerts that 'heir' now has too. */
-void bequests_hand_over(struct alerting *a, const struct alert_set *heir);
-/* Ends the alerts that have found no heir. */
-void bequests_sweep(struct alerting *a);
-void bequests_forget(struct rule_states *s);
+const struct alert *held_alerts_find_failure(const struct rule_states *s, const struct rule *r);
+/* Ends the alerts that 'successor' now has too. */
+void held_alerts_hand_over(struct alerting *a, const struct alert_set *successor);
+/* Ends the alerts that have found no successor. */
+void held_alerts_sweep(struct alerting *a);
+void held_alerts_forget(struct rule_states *s);
 
 /* --- rule_runs.c: runs the groups that are due --- */
 

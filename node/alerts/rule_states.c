@@ -149,7 +149,7 @@ static void end_history(void *history, const struct alert *a, enum alert_phase t
 
 static const struct alert *find_predecessor(void *history, struct bytes labels)
 {
-    return bequests_find(((const struct history *)history)->all, labels);
+    return held_alerts_find(((const struct history *)history)->all, labels);
 }
 
 void rule_state_update(struct alerting *a, struct rule_state *s, const struct rule_query *q,
@@ -169,7 +169,7 @@ void rule_state_update(struct alerting *a, struct rule_state *s, const struct ru
                                         .find_predecessor = find_predecessor,
                                         .owner = &h};
     alert_ledger_update(&a->rules.ledger, &s->alerts, &source, seen, time_ms);
-    bequests_hand_over(a, &s->alerts);
+    held_alerts_hand_over(a, &s->alerts);
     for (size_t i = 0; r->is_promql && i < s->alerts.count; i++) {
         put_history(&h, s->alerts.items[i], 1);
     }
@@ -193,7 +193,7 @@ static void describe_failure(const struct rule_states *all, const struct rule_st
                              const char *error, struct sightings *out)
 {
     const struct alert *open =
-        s->failure.count > 0 ? s->failure.items[0] : bequests_find_failure(all, s->rule);
+        s->failure.count > 0 ? s->failure.items[0] : held_alerts_find_failure(all, s->rule);
     struct buf labels = {0};
     struct buf annotations = {0};
     if (open != NULL) {
@@ -248,7 +248,7 @@ void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *e
                                         .find_predecessor = find_predecessor,
                                         .owner = &(struct history){.all = &a->rules}};
     alert_ledger_update(&a->rules.ledger, &s->failure, &source, &seen, a->now_ms);
-    bequests_hand_over(a, &s->failure);
+    held_alerts_hand_over(a, &s->failure);
     mem_free(receivers);
     sightings_deinit(&seen);
 }
@@ -295,12 +295,12 @@ static void end_series(struct alerting *a, struct rule_state *s)
     }
 }
 
-static void bequeath(struct alerting *a, uint64_t source, struct alert_set *set)
+static void hold_alerts(struct alerting *a, uint64_t source, struct alert_set *set)
 {
     if (set->count > 0) {
-        struct alert_set *bequest = bequests_add(a, source);
-        CHECK(bequest->items == NULL);
-        *bequest = *set;
+        struct alert_set *held = held_alerts_add(a, source);
+        CHECK(held->items == NULL);
+        *held = *set;
         *set = (struct alert_set){0};
     }
 }
@@ -317,14 +317,15 @@ static void retire(struct alerting *a, struct rule_state *s)
         alert_ledger_hand_over(&all->ledger, &s->failure, NULL, a->now_ms);
         return;
     }
-    bequeath(a, r->id, &s->alerts);
-    bequeath(a, ~r->id, &s->failure);
-    for (struct rule_state *heir = all->states; heir < all->states + all->count; heir++) {
-        if (strcmp(heir->rule->name, r->name) == 0 &&
-            strcmp(heir->rule->database, r->database) == 0) {
-            heir->has_result = false;
-            heir->is_changed |= !r->records || !has_twin(r, &all->rules);
-            scheduler_find(&all->scheduler, rule_group_key(heir->rule))->due_ms = 0;
+    hold_alerts(a, r->id, &s->alerts);
+    hold_alerts(a, ~r->id, &s->failure);
+    for (struct rule_state *successor = all->states; successor < all->states + all->count;
+         successor++) {
+        if (strcmp(successor->rule->name, r->name) == 0 &&
+            strcmp(successor->rule->database, r->database) == 0) {
+            successor->has_result = false;
+            successor->is_changed |= !r->records || !has_twin(r, &all->rules);
+            scheduler_find(&all->scheduler, rule_group_key(successor->rule))->due_ms = 0;
         }
     }
 }
@@ -352,22 +353,22 @@ static void schedule(struct scheduler *s, const struct rule_list *rules)
 
 /* A rule that returns gets its alerts back. The copy of a rule in another file gets copies of its
  * alerts and their timers. */
-static void inherit_alerts(struct alerting *a, struct rule_state *heir)
+static void inherit_alerts(struct alerting *a, struct rule_state *successor)
 {
     struct rule_states *s = &a->rules;
-    const struct rule *r = heir->rule;
+    const struct rule *r = successor->rule;
     char *receivers = list_failure_receivers(a, r);
     const struct alert_source own = {
         .id = r->id, .every_ms = r->every_ms, .receivers = r->receivers};
     const struct alert_source failure = {
         .id = ~r->id, .every_ms = r->every_ms, .receivers = receivers};
-    heir->alerts = bequests_take(s, own.id);
-    heir->failure = bequests_take(s, failure.id);
+    successor->alerts = held_alerts_take(s, own.id);
+    successor->failure = held_alerts_take(s, failure.id);
     for (size_t i = 0; i < s->count; i++) {
         const struct rule_state *old = &s->states[i];
         if (old->alerts.count + old->failure.count > 0 && rule_is_twin(old->rule, r)) {
-            alert_ledger_inherit(&s->ledger, &heir->alerts, &own, &old->alerts);
-            alert_ledger_inherit(&s->ledger, &heir->failure, &failure, &old->failure);
+            alert_ledger_inherit(&s->ledger, &successor->alerts, &own, &old->alerts);
+            alert_ledger_inherit(&s->ledger, &successor->failure, &failure, &old->failure);
         }
     }
     mem_free(receivers);
@@ -444,7 +445,7 @@ static struct alert_set *find_set(void *alerting, uint64_t source)
     struct rule_state *s = rule_states_find(&a->rules, id);
     if (s == NULL) {
         bool is_paused = rule_list_find(&a->rules.rules, id) != NULL;
-        return is_paused ? NULL : bequests_add(a, source);
+        return is_paused ? NULL : held_alerts_add(a, source);
     }
     return is_failure ? &s->failure : &s->alerts;
 }
@@ -469,7 +470,7 @@ void rule_states_forget(struct rule_states *s)
     s->states = NULL;
     s->count = 0;
     rule_list_deinit(&s->rules);
-    bequests_forget(s);
+    held_alerts_forget(s);
     scheduler_set(&s->scheduler, NULL, 0);
     alert_ledger_clear(&s->ledger);
     s->is_loaded = false;

@@ -84,16 +84,16 @@ static void check_findings(struct sql_execution *x, const struct rule *r, struct
     const uint8_t *tolerated = NULL;
     for (uint32_t i = 0; i < findings.count && !sql_failed(x->context); i++) {
         const struct alert_template_finding *f = findings.items[i];
-        bool is_grave =
+        bool is_severe =
             f->is_of_label && (f->kind == TEMPLATE_UNENDED || f->kind == TEMPLATE_MALFORMED);
-        if (is_grave && !is_imported && f->source.data != tolerated && !is_stored(x, r, f)) {
+        if (is_severe && !is_imported && f->source.data != tolerated && !is_stored(x, r, f)) {
             sql_fail(x->context, SQLSTATE_INVALID_OBJECT_DEFINITION, "alert \"%s\": %s", r->name,
                      f->text);
             sql_hint(x->context,
                      "Correct the template. For two braces as text, write {{ \"{{\" }}.");
             return;
         }
-        tolerated = is_grave ? f->source.data : tolerated;
+        tolerated = is_severe ? f->source.data : tolerated;
         WARN(x, "alert \"%s\": %s%s%s", r->name, f->text,
              f->kind != TEMPLATE_UNENDED ? "; the action stays as text" : "",
              f->is_of_label ? "; the rule then counts as failing" : "");

@@ -122,7 +122,7 @@ static void encode_field(const struct declared_field *f, struct buf *out)
     if (field_lineage_is_set(&f->lineage)) {
         buf_put_varint(out, f->lineage.origin);
         buf_put_varint(out, f->lineage.conversion);
-        buf_put_varint(out, f->lineage.revival);
+        buf_put_varint(out, f->lineage.restore_mark);
     }
 }
 
@@ -259,7 +259,7 @@ static void decode_field(struct cursor *in, struct declarations *d, struct decla
     if ((flags & FIELD_LINEAGE) != 0) {
         f->lineage.origin = cursor_varint(in);
         f->lineage.conversion = cursor_varint(in);
-        f->lineage.revival = cursor_varint(in);
+        f->lineage.restore_mark = cursor_varint(in);
         in->bad = in->bad || !field_lineage_is_set(&f->lineage);
     }
 }

@@ -16,7 +16,7 @@
  *   flags:       1 is filling, 2 is a materialized view, 4 that view has a start offset,
  *                8 has a history policy, 16 has a lineage id, 64 has a time unit
  *   field:       type OID | modifier u32 | flags u8 | identity u8 | sequence id | default
- *                | comment | [origin | conversion | revival], with flag 8
+ *                | comment | [origin | conversion | restore_mark], with flag 8
  *   constraint:  id | kind u8 | flags u8 | name | count | field name ... | [condition] | text
  *                | comment | parent id | parent key | on delete u8 | on update u8
  *   condition:   count | field name ...; of a partial unique index (flag 16, cluster version 4)
@@ -59,12 +59,12 @@ struct field_lineage {
     uint64_t conversion; /* the id of the table before the last conversion with USING; 0: none */
     /* Differs each time that RESTORE adds the field without its values. In the first column, it is
      * the merge mark of restore_doubts.c. */
-    uint64_t revival;
+    uint64_t restore_mark;
 };
 
 static inline bool field_lineage_is_set(const struct field_lineage *l)
 {
-    return (l->origin | l->conversion | l->revival) != 0;
+    return (l->origin | l->conversion | l->restore_mark) != 0;
 }
 
 /* The SQL declaration of a column or tag. All zero means that it has only its storage type. */

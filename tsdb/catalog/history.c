@@ -168,17 +168,17 @@ static enum err_code inherit(struct catalog *c, const struct table **t, struct e
         table_has_history(*t)) {
         return ERR_OK;
     }
-    struct table *heir = table_copy(*t);
-    heir->declared.history = d->history;
-    if (heir->declared.kind == TABLE_HYPERTABLE && heir->retention_ms == 0) {
-        heir->retention_ms = d->retention_ms;
+    struct table *changed = table_copy(*t);
+    changed->declared.history = d->history;
+    if (changed->declared.kind == TABLE_HYPERTABLE && changed->retention_ms == 0) {
+        changed->retention_ms = d->retention_ms;
     }
-    if (heir->retention_start_ms == 0) {
-        heir->retention_start_ms = d->history_start_ms;
+    if (changed->retention_start_ms == 0) {
+        changed->retention_start_ms = d->history_start_ms;
     }
     remove_table(c, *t);
-    *t = heir;
-    return insert_table(c, heir, e);
+    *t = changed;
+    return insert_table(c, changed, e);
 }
 
 enum err_code history_follow(struct catalog *c, const struct table *removed,

@@ -9,7 +9,7 @@
 #include "tsdb/unordered/row_choice.h"
 #include "tsdb/unordered/top_bound.h"
 
-enum { SCOUTED_POSITIONS = 128 };
+enum { PROBED_POSITIONS = 128 };
 
 struct unordered_rows {
     const struct source_list *list;
@@ -20,9 +20,9 @@ struct unordered_rows {
     bool is_divided; /* this scan has forks, or is a fork */
     uint64_t total;
     /* Looking ahead. */
-    bool wants_scouts;
-    size_t scouted_end;
-    bool are_empty[SCOUTED_POSITIONS]; /* the positions before 'scouted_end', modulo their number */
+    bool wants_probes;
+    size_t probed_end;
+    bool are_empty[PROBED_POSITIONS]; /* the positions before 'probed_end', modulo their number */
 };
 
 struct unordered_rows *unordered_rows_open(const struct source_list *l)
@@ -163,16 +163,16 @@ enum err_code unordered_rows_complete(struct unordered_rows *s, const uint16_t *
 
 /* --- reading --- */
 
-static bool may_scout(const struct unordered_rows *s)
+static bool may_probe(const struct unordered_rows *s)
 {
-    return !s->is_divided && s->list->request->thread_count > 1 && s->next >= s->scouted_end &&
+    return !s->is_divided && s->list->request->thread_count > 1 && s->next >= s->probed_end &&
            s->next < s->end;
 }
 
-static void ask_for_scouts(struct unordered_rows *s)
+static void ask_for_probes(struct unordered_rows *s)
 {
-    s->wants_scouts = true;
-    s->scouted_end = s->end - s->next < SCOUTED_POSITIONS ? s->end : s->next + SCOUTED_POSITIONS;
+    s->wants_probes = true;
+    s->probed_end = s->end - s->next < PROBED_POSITIONS ? s->end : s->next + PROBED_POSITIONS;
     memset(s->are_empty, 0, sizeof s->are_empty);
 }
 
@@ -183,17 +183,17 @@ enum err_code unordered_rows_next(struct unordered_rows *s, struct batch_builder
     struct row_choice *c = s->choice;
     uint64_t work_before = c->cursor.work;
     enum err_code code = ERR_OK;
-    s->wants_scouts = false;
+    s->wants_probes = false;
     c->rows.count = 0;
-    while (code == ERR_OK && c->rows.count == 0 && !s->wants_scouts &&
+    while (code == ERR_OK && c->rows.count == 0 && !s->wants_probes &&
            c->cursor.work - work_before < SERIES_READER_STEP) {
         if (source_cursor_has_more(&c->cursor)) {
             code = row_choice_step(c, e);
         } else if (s->next == s->end) {
             break;
-        } else if (c->cursor.work - work_before >= r->rows_min && may_scout(s)) {
-            ask_for_scouts(s);
-        } else if (s->next < s->scouted_end && s->are_empty[s->next % SCOUTED_POSITIONS]) {
+        } else if (c->cursor.work - work_before >= r->rows_min && may_probe(s)) {
+            ask_for_probes(s);
+        } else if (s->next < s->probed_end && s->are_empty[s->next % PROBED_POSITIONS]) {
             s->next++;
         } else {
             source_cursor_begin(&c->cursor, s->next++);
@@ -280,7 +280,7 @@ void unordered_rows_trim(struct unordered_rows *s, size_t end)
 
 size_t unordered_rows_partition_count(const struct unordered_rows *s)
 {
-    size_t count = s->wants_scouts && !s->is_divided ? s->list->request->thread_count : 0;
+    size_t count = s->wants_probes && !s->is_divided ? s->list->request->thread_count : 0;
     return count < SCAN_PARTITIONS_MAX ? count : SCAN_PARTITIONS_MAX;
 }
 
@@ -291,14 +291,14 @@ void unordered_rows_read_partition(struct unordered_rows *s, size_t partition)
     struct row_choice *c = open_like(s);
     bool may_end_early = s->top.wanted.count > 0 || s->list->request->rows_expected < UINT64_MAX;
     bool goes_on = true;
-    for (size_t at = s->next + partition; at < s->scouted_end && goes_on; at += count) {
+    for (size_t at = s->next + partition; at < s->probed_end && goes_on; at += count) {
         source_cursor_begin(&c->cursor, at);
         bool is_empty = c->cursor.is_stored; /* other rows would not stay in the cache */
         while (is_empty && source_cursor_has_more(&c->cursor)) {
             struct err e;
             is_empty = row_choice_step(c, &e) == ERR_OK && c->rows.count == 0;
         }
-        s->are_empty[at % SCOUTED_POSITIONS] = is_empty;
+        s->are_empty[at % PROBED_POSITIONS] = is_empty;
         goes_on = is_empty || !may_end_early;
     }
     row_choice_close(c);

@@ -249,7 +249,7 @@ static void play_forming(const struct world_options *options)
     world_destroy(w);
 }
 
-/* A node with an image of its disk, or with a new one, where it is the only witness
+/* A node with an image of its disk, or with a new one, where it is the only holder
  * of acknowledged rows beside A: B was down when they were written, A is down now. */
 static void play_other_disk(const struct world_options *options, bool wiped)
 {

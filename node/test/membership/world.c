@@ -389,7 +389,7 @@ static void take_image(struct world *w, size_t disk)
     directory_imaged(w, d);
 }
 
-/* A witness that was just started has only what it stored. */
+/* A peer that was just started has only what it stored. */
 static void restart_others(struct world *w, size_t disk)
 {
     for (size_t i = 0; i < DISKS; i++) {

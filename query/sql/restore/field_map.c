@@ -92,7 +92,8 @@ static bool can_convert(const struct field_map *m, struct table_field old, struc
     return old.type == live.type || value_can_widen(old.type, live.type);
 }
 
-static bool are_kin(const struct field_map *m, struct table_field old, struct table_field live)
+static bool have_same_origin(const struct field_map *m, struct table_field old,
+                             struct table_field live)
 {
     return !m->is_foreign && table_field_origin(m->old, old) == table_field_origin(m->live, live);
 }
@@ -101,7 +102,7 @@ static bool is_converted(const struct field_map *m, struct table_field old, stru
 {
     uint64_t then = old.declared->lineage.conversion;
     uint64_t now = live.declared->lineage.conversion;
-    if (are_kin(m, old, live)) {
+    if (have_same_origin(m, old, live)) {
         return now != then;
     }
     if (!m->is_traced && field_map_may_descend(m->old, m->live)) {
@@ -115,11 +116,11 @@ static bool has_kept_values(const struct field_map *m, struct table_field old,
                             struct table_field live)
 {
     if (!live.is_tag && live.place == 0) {
-        return true; /* its revival is a merge mark (restore_doubts.c) */
+        return true; /* its restore_mark is a merge mark (restore_doubts.c) */
     }
-    uint64_t revival = live.declared->lineage.revival;
-    if (are_kin(m, old, live) || revival != 0) {
-        return revival == old.declared->lineage.revival;
+    uint64_t restore_mark = live.declared->lineage.restore_mark;
+    if (have_same_origin(m, old, live) || restore_mark != 0) {
+        return restore_mark == old.declared->lineage.restore_mark;
     }
     return !m->is_traced && (!field_map_may_descend(m->old, m->live) ||
                              table_field_id(m->live, live) < m->old->column_id_next);

@@ -14,8 +14,8 @@ enum { TOLD_MAX = 20, NAMES_SIZE = 120 };
 struct account {
     struct restorer *r;
     const struct kept_checkpoint *chosen;
-    const struct table *dropped; /* the old relation that is meant, if it is gone; or NULL */
-    const struct table *heir;    /* the live one otherwise, which may have another name */
+    const struct table *dropped;    /* the old relation that is meant, if it is gone; or NULL */
+    const struct table *descendant; /* the live one otherwise, which may have another name */
 };
 
 bool restore_names_object(const struct restorer *r, const struct kept_cause *cause)
@@ -131,8 +131,9 @@ static bool concerns(const struct account *a, const struct kept_cause *c)
 
 static bool is_worth_warning(const struct account *a, const struct kept_cause *c)
 {
-    return concerns(a, c) || (a->heir != NULL && (c->relation_id == table_relation_id(a->heir) ||
-                                                  c->relation_id == table_lineage(a->heir)));
+    return concerns(a, c) ||
+           (a->descendant != NULL && (c->relation_id == table_relation_id(a->descendant) ||
+                                      c->relation_id == table_lineage(a->descendant)));
 }
 
 /* A peer may have released a checkpoint that this node keeps. */
@@ -341,8 +342,8 @@ void restore_describe_changes(struct restorer *r, const struct kept_checkpoint *
     struct account a = {.r = r, .chosen = k};
     const struct table *old =
         restore_is_of_database(r) ? NULL : restore_find_named(r, r->source.catalog);
-    a.heir = old != NULL ? restore_find_heir(r, old) : NULL;
-    a.dropped = a.heir == NULL ? old : NULL;
+    a.descendant = old != NULL ? restore_find_descendant(r, old) : NULL;
+    a.dropped = a.descendant == NULL ? old : NULL;
     if (r->relation_id == 0 && !restore_is_copy(r) && !check_last_name(&a)) {
         return;
     }

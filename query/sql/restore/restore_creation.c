@@ -75,7 +75,7 @@ struct table *restore_definition_of(const struct restorer *r, const struct resto
 static uint64_t lineage_for(const struct restorer *r, const struct table *old)
 {
     return restore_records_lineage(r) && !r->is_foreign && r->tree->as.name == NULL &&
-                   restore_find_heir(r, old) == NULL
+                   restore_find_descendant(r, old) == NULL
                ? table_lineage(old)
                : 0;
 }

@@ -3,7 +3,7 @@
  *
  * An updated row looks like a missing row beside a new one, so a refusal needs both such rows and a
  * trace of an update (kept_list.h). An earlier RESTORE can bring in other versions of rows too. If
- * the table has traces, it therefore leaves a merge mark as the revival of the first column:
+ * the table has traces, it therefore leaves a merge mark in the first column's restore_mark:
  *
  *   mark:  log index of the oldest source so far, 40 bits | low 24 bits of the present index */
 #include <inttypes.h>
@@ -54,7 +54,7 @@ static uint64_t last_cause(const struct restorer *r, const struct table *t, enum
 
 static uint64_t merge_mark_of(const struct table *t)
 {
-    return t->columns[0].declared.lineage.revival;
+    return t->columns[0].declared.lineage.restore_mark;
 }
 
 /* Whether a RESTORE has brought data into the live table that the old one does not share. */
@@ -197,9 +197,9 @@ static bool is_only_extended(const struct restorer *r, const struct field_map *m
     return has_default && before->version <= map->old->version + count;
 }
 
-/* The rows that both tables have are the witnesses. */
-static bool check_witnesses(struct restorer *r, const struct field_map *map,
-                            const struct table *before, const struct restore_counts *n)
+/* Judges by the rows that both tables have whether values were converted. */
+static bool check_common_rows(struct restorer *r, const struct field_map *map,
+                              const struct table *before, const struct restore_counts *n)
 {
     bool is_plausible = is_only_extended(r, map, before) ? 2 * n->differing <= n->present
                                                          : n->differing == 0 && n->present > 0;
@@ -226,8 +226,8 @@ static bool check_witnesses(struct restorer *r, const struct field_map *map,
  * successor that lacks the old key, as after CREATE TABLE AS, may have changed copies. */
 static bool can_tell_new_rows(const struct restorer *r, const struct field_map *map)
 {
-    bool is_created_again =
-        restore_find_heir(r, map->old) == NULL && map->live->index_created > r->source.view->index;
+    bool is_created_again = restore_find_descendant(r, map->old) == NULL &&
+                            map->live->index_created > r->source.view->index;
     return !r->is_foreign && r->tree->as.name == NULL &&
            (map->old->id == map->live->id ||
             (is_created_again && primary_key_of(map->old) == NULL));
@@ -510,7 +510,7 @@ void restore_check_rows(struct restorer *r, struct restore_item *item, const str
                     emptied != NULL || map->is_stricter || item->merge_mark != 0;
     struct restore_item trial = *item;
     if ((compares && !restore_rows(&r->source, &trial, item->old, INT64_MAX)) ||
-        !check_witnesses(r, map, before, &trial.counts) || !check_repeated_ids(r, map, &trial)) {
+        !check_common_rows(r, map, before, &trial.counts) || !check_repeated_ids(r, map, &trial)) {
         return;
     }
     if (emptied != NULL && trial.counts.present > 0) {

@@ -18,7 +18,7 @@ const struct table *restore_find_named(const struct restorer *r, const struct ca
     if (r->lineage == 0 || r->is_foreign ||
         (namesake != NULL && restore_is_copy(r) &&
          (tree->checkpoint != 0 || tree->backup != NULL ||
-          restore_find_heir(r, namesake) == NULL))) {
+          restore_find_descendant(r, namesake) == NULL))) {
         return namesake;
     }
     const struct table *same = catalog_find_lineage(c, r->old_database, r->lineage);
@@ -44,7 +44,7 @@ bool restore_is_same(const struct restorer *r, const struct table *old, const st
     return !r->is_foreign && table_relation_id(old) == table_relation_id(live);
 }
 
-const struct table *restore_find_heir(const struct restorer *r, const struct table *old)
+const struct table *restore_find_descendant(const struct restorer *r, const struct table *old)
 {
     return r->is_foreign
                ? NULL
@@ -69,9 +69,9 @@ const struct table *restore_counterpart(const struct restorer *r, const struct t
     if (item != NULL) {
         return item->is_left_out ? NULL : restore_find_live(r, item->name);
     }
-    const struct table *heir = restore_find_heir(r, old);
-    if (heir != NULL && strcmp(heir->database, r->database) == 0) {
-        return heir;
+    const struct table *descendant = restore_find_descendant(r, old);
+    if (descendant != NULL && strcmp(descendant->database, r->database) == 0) {
+        return descendant;
     }
     const struct table *live = restore_find_live(r, old->name);
     return live != NULL && restore_find_rival(r, old, live) == NULL ? live : NULL;
@@ -137,13 +137,13 @@ static void tell_of_names(struct restorer *r)
     }
     RESTORE_NOTICE(r, "\"%s\" has the name \"%s\" in the %s", name, r->named->name,
                    restore_source_noun(r));
-    const struct table *heir = namesake != NULL ? restore_find_heir(r, namesake) : NULL;
-    if (heir != NULL && r->tree->checkpoint == 0 && restore_precedes_change(r, namesake)) {
+    const struct table *descendant = namesake != NULL ? restore_find_descendant(r, namesake) : NULL;
+    if (descendant != NULL && r->tree->checkpoint == 0 && restore_precedes_change(r, namesake)) {
         RESTORE_WARN(r,
                      "the checkpoint was kept for the %s that had the name \"%s\", which is not "
                      "restored: name it as \"%s\"",
-                     sql_relation_noun(heir), name, heir->name);
-    } else if (namesake != NULL && heir == NULL) {
+                     sql_relation_noun(descendant), name, descendant->name);
+    } else if (namesake != NULL && descendant == NULL) {
         RESTORE_WARN(r, "the dropped %s that had the name \"%s\" is not restored: use AS to get it",
                      sql_relation_noun(namesake), name);
     }
@@ -185,7 +185,7 @@ static const char *choose_name(const struct restorer *r, const struct table *old
     if (old == r->named) {
         return restore_is_copy(r) ? r->tree->as.name : r->tree->name.name;
     }
-    const struct table *live = r->tree->as.name == NULL ? restore_find_heir(r, old) : NULL;
+    const struct table *live = r->tree->as.name == NULL ? restore_find_descendant(r, old) : NULL;
     return live != NULL ? live->name : old->name;
 }
 

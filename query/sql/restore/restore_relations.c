@@ -19,7 +19,7 @@ static void add_field(const struct restorer *r, struct table *t, const struct ta
     struct declared_field declared = *old.declared;
     restore_drop_sequence(&declared);
     declared.lineage = restore_field_lineage(r, old_table, old);
-    declared.lineage.revival = restore_records_lineage(r) ? t->id << 32 | t->version : 0;
+    declared.lineage.restore_mark = restore_records_lineage(r) ? t->id << 32 | t->version : 0;
     declared.default_text = old.is_key ? NULL : declarations_keep_text(t, declared.default_text);
     declared.comment = declarations_keep_text(t, declared.comment);
     if (old.is_tag) {
@@ -229,7 +229,7 @@ static void settle(struct restorer *r, void *argument)
     }
     if (item->merge_mark != 0 && !sql_failed(r->x->context)) {
         struct table *t = table_copy(live);
-        t->columns[0].declared.lineage.revival = item->merge_mark;
+        t->columns[0].declared.lineage.restore_mark = item->merge_mark;
         (void)restore_put(r, live, t);
     }
 }

@@ -223,7 +223,7 @@ const struct table *restore_need_live(const struct restorer *r, const char *name
 /* Whether 'live' is a later version of 'old' that was not dropped in between. */
 bool restore_is_same(const struct restorer *r, const struct table *old, const struct table *live);
 /* The live relation with the lineage of 'old', or NULL. */
-const struct table *restore_find_heir(const struct restorer *r, const struct table *old);
+const struct table *restore_find_descendant(const struct restorer *r, const struct table *old);
 /* The old relation other than 'old' that 'live' has been, or NULL. */
 const struct table *restore_find_rival(const struct restorer *r, const struct table *old,
                                        const struct table *live);

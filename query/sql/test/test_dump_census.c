@@ -12,7 +12,7 @@ TEST(dump_census, only_a_whole_census_is_taken_from_its_record)
     }
     EXPECT(bytes_equal(dump_census_take(&census, bytes_of(record, sizeof record)), bytes_str("G")));
     EXPECT(census.digests.are_known);
-    EXPECT(census.digests.strays == 7);
+    EXPECT(census.digests.moved_rows == 7);
     EXPECT(census.digests.finer == 8);
     EXPECT(dump_census_take(&census, bytes_str("G")).size == 1);
     EXPECT(!census.digests.are_known);

@@ -41,8 +41,8 @@ static struct time_range interval_until(const struct table *level, int64_t last)
                                last};
 }
 
-bool dump_gap_has_strays(struct bytes record, const struct table *level, const struct table *t,
-                         struct time_range *interval)
+bool dump_gap_has_moved_rows(struct bytes record, const struct table *level, const struct table *t,
+                             struct time_range *interval)
 {
     if (!rollup_record_is_gap(record)) {
         return false;
@@ -146,7 +146,7 @@ struct dump_digests dump_digests_of(struct sql_context *c, const struct table *l
     const struct time_range last = interval_until(level, state->frozen - 1);
     if (table_traits(source_of(c->view, level))->keeps_equal_times &&
         digest_of(c, c->view, level, last, ROWS_WITHOUT_BUCKET) != 0) {
-        digests.strays = dump_digest_rows(c, c->view, level, last);
+        digests.moved_rows = dump_digest_rows(c, c->view, level, last);
     }
     digests.finer = dump_digest_finer(c, c->view, level, (struct time_range){INT64_MIN, last.last});
     return digests;
@@ -155,7 +155,7 @@ struct dump_digests dump_digests_of(struct sql_context *c, const struct table *l
 static void put_census(struct buf *out, struct dump_digests digests, struct bytes entries)
 {
     buf_put_u8(out, CENSUS_FORMAT);
-    buf_put_u64(out, digests.strays);
+    buf_put_u64(out, digests.moved_rows);
     buf_put_u64(out, digests.finer);
     buf_put_blob(out, entries);
 }
@@ -170,8 +170,8 @@ void dump_census_put(struct sql_context *c, const struct table *level, struct bu
     struct buf entries = {0};
     struct time_range interval;
     struct err e;
-    if (dump_gap_has_strays(record, level, t, &interval)) {
-        digests.strays = dump_digest_rows(c, c->view, level, interval);
+    if (dump_gap_has_moved_rows(record, level, t, &interval)) {
+        digests.moved_rows = dump_digest_rows(c, c->view, level, interval);
         put_census(out, digests, bytes_str(""));
     } else if (rollup_record_read(&r, level, t, record, &e) == ERR_OK &&
                (view_find_series(c->view, t, buf_bytes(&r.key), &s, &e) == ERR_OK ||
@@ -197,7 +197,7 @@ struct bytes dump_census_take(struct dump_census *census, struct bytes record)
         return record;
     }
     census->digests.are_known = true;
-    census->digests.strays = cursor_u64(&in);
+    census->digests.moved_rows = cursor_u64(&in);
     census->digests.finer = cursor_u64(&in);
     census->entries = cursor_blob(&in);
     return in.bad ? record : cursor_take(&in, in.size);

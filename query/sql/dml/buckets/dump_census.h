@@ -5,12 +5,12 @@
  * An export puts a census before each record of buckets (tsdb/rollup/rollup_export.h), and before
  * the gap of a new primary tag:
  *
- *   0x43 | strays u64 | finer u64 | entries blob | record
+ *   0x43 | moved_rows u64 | finer u64 | entries blob | record
  *   entry:  start i64 | rows u64 | earliest i64 | latest i64             by ascending start
  *
  * The entries describe the rows of the record's series. A digest is the sum of the hash64() of such
- * entries over all series, and so is 0 if there are none. Strays are rows that a new primary tag
- * has moved out of the series whose frozen bucket counts them.
+ * entries over all series, and so is 0 if there are none. Moved rows are those that a new primary
+ * tag has taken out of the series whose frozen bucket counts them.
  *
  * A census never reaches the log. Exports before cluster version 6 have none. Errors go to the
  * context. One thread. */
@@ -23,9 +23,9 @@
 struct dump_digests {
     bool are_known; /* the record has a census */
     /* Before a gap, of the rows in its last interval. Before buckets, of the rows in the last
-     * frozen interval if it has strays, because cluster versions before 6 have recorded no gap for
-     * them. */
-    uint64_t strays;
+     * frozen interval if it has moved rows, because cluster versions before 6 have recorded no gap
+     * for them. */
+    uint64_t moved_rows;
     uint64_t finer; /* dump_digest_finer() of all frozen times */
 };
 
@@ -38,8 +38,8 @@ struct dump_census {
 struct time_range dump_record_times(const struct rollup_record *r, const struct table *level,
                                     int64_t end);
 /* Whether the record is the gap of a new primary tag of 't'. If so, gives its last interval. */
-bool dump_gap_has_strays(struct bytes record, const struct table *level, const struct table *t,
-                         struct time_range *interval);
+bool dump_gap_has_moved_rows(struct bytes record, const struct table *level, const struct table *t,
+                             struct time_range *interval);
 
 uint64_t dump_digest_rows(struct sql_context *c, const struct tsdb_view *v,
                           const struct table *level, struct time_range times);

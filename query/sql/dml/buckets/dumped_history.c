@@ -280,16 +280,16 @@ static void keep_finer_buckets(struct load *l)
     l->frozen = l->record.frozen;
 }
 
-/* History takes all rows of the interval for strays, so the table must have only those of the
+/* History treats all rows of the interval as moved, so the table must have only those of the
  * dump. If the level has frozen the interval itself, it has counted or marked its own rows. */
-static void check_strays(struct load *l, struct dump_digests dumped, struct time_range interval)
+static void check_moved_rows(struct load *l, struct dump_digests dumped, struct time_range interval)
 {
     if (l->view == NULL || !dumped.are_known || interval.first < l->frozen ||
         interval.first < l->cutoff) {
         return;
     }
     uint64_t digest = dump_digest_rows(l->context, l->view, l->level, interval);
-    if (digest != 0 && digest != dumped.strays) {
+    if (digest != 0 && digest != dumped.moved_rows) {
         rollup_coverage_add(&l->gaps,
                             (struct rollup_gap){.cause = GAP_RESTORED, .times = interval});
     }
@@ -366,7 +366,7 @@ static void note_tags(struct load *l)
 {
     const struct rollup_record *r = &l->record;
     l->digests = l->census.digests;
-    if ((l->digests.are_known && l->digests.strays == 0) || r->frozen == INT64_MIN ||
+    if ((l->digests.are_known && l->digests.moved_rows == 0) || r->frozen == INT64_MIN ||
         !table_traits(l->table)->keeps_equal_times) {
         l->has_settled_tags = true;
         return;
@@ -392,8 +392,8 @@ static void put_record(struct load *l, struct bytes record, struct buf *body)
     struct err e;
     l->series = NULL;
     struct time_range interval;
-    if (dump_gap_has_strays(record, l->level, l->table, &interval)) {
-        check_strays(l, l->census.digests, interval);
+    if (dump_gap_has_moved_rows(record, l->level, l->table, &interval)) {
+        check_moved_rows(l, l->census.digests, interval);
     } else if (rollup_record_read(&l->record, l->level, l->table, record, &e) == ERR_OK) {
         note_tags(l);
         if (l->view != NULL) {
@@ -533,7 +533,7 @@ static void close_load(struct load *l)
 static void put_gaps(struct load *l, struct dumped_history_notices *told, struct buf *body)
 {
     if (!l->has_settled_tags) {
-        check_strays(l, l->digests, l->last_frozen);
+        check_moved_rows(l, l->digests, l->last_frozen);
     }
     if (l->gaps.count > 0 && !told->of_overlap) {
         told->of_overlap = true;
