@@ -11,13 +11,13 @@
 #include "cli/import/import_text.h"
 #include "cli/import/import_window.h"
 #include "cli/transfer/transfer_commands.h"
+#include "csv/csv_charset.h"
 #include "io/io_posix.h"
 #include "io/object_url.h"
 #include "proto/ingest/data_format.h"
 
 /* Each list of choices is in the order of its enum. */
 #define COMPRESSIONS "auto|none|gzip"
-#define ENCODINGS "auto|utf-8|utf-16le|utf-16be|windows-1252"
 #define LINE_ENDS "auto|lf|cr"
 #define CLOCK_CHANGES "refuse|earlier|later|order|nearest"
 
@@ -42,12 +42,10 @@ static enum err_code read_dialect(const struct flag_set *flags, struct csv_optio
     }
     o->decimal = "\0.,"[choice_of(flags, "decimal", "auto|point|comma")];
     unsigned compression = choice_of(flags, "compression", COMPRESSIONS);
-    unsigned encoding = choice_of(flags, "encoding", ENCODINGS);
     unsigned line_ends = choice_of(flags, "line-ends", LINE_ENDS);
-    CHECK(compression <= CSV_COMPRESSION_GZIP && encoding <= CSV_ENCODING_WINDOWS_1252 &&
-          line_ends <= CSV_LINE_ENDS_CR);
+    CHECK(compression <= CSV_COMPRESSION_GZIP && line_ends <= CSV_LINE_ENDS_CR);
     o->compression = (enum csv_compression)compression;
-    o->encoding = (enum csv_encoding)encoding;
+    o->encoding = flag_text(flags, "encoding");
     o->line_ends = (enum csv_line_ends)line_ends;
     o->header_line = flag_is_set(flags, "header-line") ? flag_uint(flags, "header-line") : 0;
     o->data_line = flag_is_set(flags, "data-line") ? flag_uint(flags, "data-line") : 0;
@@ -124,9 +122,9 @@ static enum cli_exit refuse_json_flags(struct cli *cli)
 static enum cli_exit run_lines(struct cli *cli)
 {
     static const char *const csv_only[] = {
-        "dry-run",     "time-zone",   "clock-change", "precision",   "missing",        "decimal",
-        "compression", "encoding",    "line-ends",    "header-line", "data-line",      "no-header",
-        "names",       "exact-names", "keep-blanks",  "keep-rows",   "no-annotations",
+        "dry-run",     "time-zone",   "clock-change", "precision",      "missing",   "decimal",
+        "compression", "line-ends",   "header-line",  "data-line",      "no-header", "names",
+        "exact-names", "keep-blanks", "keep-rows",    "no-annotations",
     };
     for (size_t i = 0; i < sizeof csv_only / sizeof csv_only[0]; i++) {
         if (flag_is_set(cli->flags, csv_only[i])) {
@@ -151,9 +149,9 @@ static enum cli_exit run_lines(struct cli *cli)
 static enum cli_exit run_json(struct cli *cli)
 {
     static const char *const csv_only[] = {
-        "dry-run",   "precision",      "types",       "separator",   "decimal",    "compression",
-        "encoding",  "line-ends",      "header-line", "data-line",   "no-header",  "names",
-        "keep-rows", "no-annotations", "exact-names", "keep-blanks", "batch-rows", "in-flight",
+        "dry-run",        "precision",   "types",       "separator",  "decimal",   "compression",
+        "line-ends",      "header-line", "data-line",   "no-header",  "names",     "keep-rows",
+        "no-annotations", "exact-names", "keep-blanks", "batch-rows", "in-flight",
     };
     for (size_t i = 0; i < sizeof csv_only / sizeof csv_only[0]; i++) {
         if (flag_is_set(cli->flags, csv_only[i])) {
@@ -180,17 +178,15 @@ static bool has_json_name(const char *path)
     return false;
 }
 
-/* Whether a file begins like JSON. Only regular files are checked, because a pipe cannot be read
- * twice. Read errors are left for the import to report. */
-static bool starts_as_json(const char *path)
+/* Whether a file begins like JSON. Read errors are left for the import to report. */
+static bool starts_as_json(const char *path, const char *encoding)
 {
-    struct stat status;
-    if (strcmp(path, "-") == 0 || stat(path, &status) != 0 || !S_ISREG(status.st_mode)) {
+    if (!import_text_is_regular(path)) {
         return false;
     }
     struct import_text *text = mem_zalloc(sizeof *text);
     struct err e;
-    bool is_json = import_text_open(text, path, &e) == ERR_OK &&
+    bool is_json = import_text_open(text, path, encoding, &e) == ERR_OK &&
                    import_text_read(text, &e) == ERR_OK &&
                    data_format_guess(byte_queue_view(&text->queue)) == DATA_FORMAT_JSON;
     import_text_close(text);
@@ -198,20 +194,8 @@ static bool starts_as_json(const char *path)
     return is_json;
 }
 
-static enum cli_exit run_import(struct cli *cli)
+static enum cli_exit run_file(struct cli *cli, const char *path, const char *encoding)
 {
-    struct stat status;
-    const char *path = cli_argument(cli, 0);
-    if (object_url_is(path) ||
-        (strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISDIR(status.st_mode))) {
-        return transfer_import_directory(cli);
-    }
-    if (flag_is_set(cli->flags, "option") || flag_is_set(cli->flags, "meta-only") ||
-        flag_is_set(cli->flags, "data-only")) {
-        return cli_usage(
-            cli, "--option, --meta-only and --data-only apply to a directory, and %s is none",
-            path);
-    }
     const char *format = flag_text(cli->flags, "input-format");
     bool is_auto = strcmp(format, "auto") == 0;
     if (flag_text(cli->flags, "lines") != NULL) {
@@ -221,7 +205,8 @@ static enum cli_exit run_import(struct cli *cli)
     if (flag_list_count(cli->flags, "map") > 0) {
         return cli_usage(cli, "--map applies to --lines, not to CSV files");
     }
-    if (is_auto ? has_json_name(path) || starts_as_json(path) : strcmp(format, "json") == 0) {
+    if (is_auto ? has_json_name(path) || starts_as_json(path, encoding)
+                : strcmp(format, "json") == 0) {
         return run_json(cli);
     }
     if (has_json_flag(cli->flags)) {
@@ -242,6 +227,32 @@ static enum cli_exit run_import(struct cli *cli)
     }
     time_zone_close(zone);
     return exit;
+}
+
+static enum cli_exit run_import(struct cli *cli)
+{
+    struct stat status;
+    const char *path = cli_argument(cli, 0);
+    if (object_url_is(path) ||
+        (strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISDIR(status.st_mode))) {
+        return transfer_import_directory(cli);
+    }
+    if (flag_is_set(cli->flags, "option") || flag_is_set(cli->flags, "meta-only") ||
+        flag_is_set(cli->flags, "data-only")) {
+        return cli_usage(
+            cli, "--option, --meta-only and --data-only apply to a directory, and %s is none",
+            path);
+    }
+    const char *encoding = flag_text(cli->flags, "encoding");
+    struct err e = {0};
+    if (encoding != NULL && csv_charset_check(encoding, &e) != ERR_OK) {
+        return cli_usage(cli, "--encoding: %s", e.text);
+    }
+    if (!flag_switch(cli->flags, "dry-run") && import_text_check(path, encoding, &e) != ERR_OK) {
+        (void)err_wrap(&e, "nothing was stored");
+        return cli_fail(cli, &e);
+    }
+    return run_file(cli, path, encoding);
 }
 
 static const struct flag_definition flags[] = {
@@ -334,11 +345,9 @@ static const struct flag_definition flags[] = {
      .choices = "auto|point|comma",
      .help = "the decimal mark of numbers"},
     {.name = "encoding",
-     .type = FLAG_CHOICE,
+     .type = FLAG_TEXT,
      .value_name = "NAME",
-     .default_value = "auto",
-     .choices = ENCODINGS,
-     .help = "the character encoding"},
+     .help = "the encoding of a file that is not UTF-8, such as windows-1252 or utf-16"},
     {.name = "compression",
      .type = FLAG_CHOICE,
      .value_name = "NAME",
@@ -432,12 +441,12 @@ static const struct cli_command commands[] = {
          "  it does over HTTP, and adds columns as needed. Without --time-column, the rows get\n"
          "  the time of the import. Besides, only --create, --tags, --tag-value, --time-zone,\n"
          "  --time-format, --clock-change, --round-time, --missing, --skip,\n"
-         "  --keep-good-fields, --rejects and --max-rejects apply.\n"
+         "  --keep-good-fields, --encoding, --rejects and --max-rejects apply.\n"
          "\n"
          "  With --lines the node parses the lines as it does over HTTP, and creates tables and\n"
          "  columns as needed. Only --time-format (epoch_s, epoch_ms, epoch_us or the default\n"
-         "  epoch_ns), --map, --rejects and --max-rejects apply. The databases of an InfluxDB\n"
-         "  export keep their names if there are several.\n"
+         "  epoch_ns), --map, --encoding, --rejects and --max-rejects apply. The databases of\n"
+         "  an InfluxDB export keep their names if there are several.\n"
          "\n"
          "  DIR is the directory of an export, or its s3://bucket/prefix. Its database and\n"
          "  tables are created and filled.\n"

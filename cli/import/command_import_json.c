@@ -260,7 +260,8 @@ static enum err_code run(struct import *m, struct err *e)
         .cluster = m->cli->cluster,
         .report = &m->report,
         .method = m->json.given != NULL ? IMPORT_WRITE_JSON_WITH_OPTIONS : IMPORT_WRITE_JSON};
-    if (import_text_open(&m->text, cli_argument(m->cli, 0), e) != ERR_OK ||
+    if (import_text_open(&m->text, cli_argument(m->cli, 0), flag_text(flags, "encoding"), e) !=
+            ERR_OK ||
         check_format(m, e) != ERR_OK || check_table(m, e) != ERR_OK ||
         import_announce(m->cli, m->table.database, m->table.table, e) != ERR_OK ||
         import_sender_open(&options, &m->sender, e) != ERR_OK ||

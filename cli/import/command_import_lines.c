@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* tidemark import --lines: cuts a file of line protocol into requests, which the node parses.
- * The file may be compressed, in UTF-16, or an export of InfluxDB (line_export.h). */
+ * The file may be compressed, in another encoding, or an export of InfluxDB (line_export.h). */
 #include <inttypes.h>
 #include <string.h>
 
@@ -247,7 +247,8 @@ static enum err_code read_all(struct import *m, struct err *e)
 static enum err_code open_input(struct import *m, struct err *e)
 {
     m->line_next = 1;
-    enum err_code code = import_text_open(&m->text, cli_argument(m->cli, 0), e);
+    enum err_code code = import_text_open(&m->text, cli_argument(m->cli, 0),
+                                          flag_text(m->cli->flags, "encoding"), e);
     m->report.size = m->text.input.size;
     return code;
 }

@@ -2,11 +2,16 @@
 /* Reads an import's input, decompresses it, converts it to UTF-8 and queues the text. */
 #include "cli/import/import_text.h"
 
+#include <sys/stat.h>
+
+#include "base/mem.h"
+#include "csv/csv_charset.h"
 #include "csv/csv_decoder.h"
 
-enum err_code import_text_open(struct import_text *t, const char *path, struct err *e)
+enum err_code import_text_open(struct import_text *t, const char *path, const char *encoding,
+                               struct err *e)
 {
-    t->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);
+    t->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, encoding, "--encoding");
     return import_input_open(&t->input, path, e);
 }
 
@@ -53,6 +58,30 @@ enum err_code import_text_read(struct import_text *t, struct err *e)
         /* Terminate the last line, so that it stays with the other lines of its row. */
         byte_queue_push(&t->queue, bytes_str("\n"));
     }
+    return code;
+}
+
+bool import_text_is_regular(const char *path)
+{
+    struct stat status;
+    return strcmp(path, "-") != 0 && stat(path, &status) == 0 && S_ISREG(status.st_mode);
+}
+
+enum err_code import_text_check(const char *path, const char *encoding, struct err *e)
+{
+    if (!import_text_is_regular(path) || (encoding != NULL && csv_charset_is_utf8(encoding))) {
+        return ERR_OK;
+    }
+    struct import_text *t = mem_zalloc(sizeof *t);
+    enum err_code code = import_text_open(t, path, encoding, e);
+    struct bytes piece = {0};
+    while (code == ERR_OK && (piece.size > 0 || !t->input.ended)) {
+        code = piece.size == 0 ? feed_decoder(t, e) : ERR_OK;
+        code = code == ERR_OK ? csv_decoder_next(t->decoder, &piece, e) : code;
+    }
+    code = csv_decoder_has_bad_text(t->decoder) ? code : ERR_OK;
+    import_text_close(t);
+    mem_free(t);
     return code;
 }
 

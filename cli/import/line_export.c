@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "base/mem.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 #include "proto/influx/influx_query.h"
 #include "proto/influx/line_protocol.h"
 
@@ -283,7 +284,7 @@ static bool is_statement(struct bytes line)
 
 enum line_export_kind line_export_take(struct line_export *x, struct bytes line, struct err *e)
 {
-    (void)take_prefix(&line, "\xef\xbb\xbf");
+    (void)utf8_take_mark(&line);
     line = ascii_trim(line, is_blank);
     if (line.size == 0) {
         return LINE_EXPORT_TAKEN;

@@ -6,6 +6,7 @@
 #include "base/mem.h"
 #include "base/text/json_reader.h"
 #include "base/text/quote.h"
+#include "base/utf8.h"
 #include "csv/value_text.h"
 #include "proto/number_text.h"
 
@@ -59,12 +60,13 @@ void copy_lines_deinit(struct copy_lines *l)
 bool copy_lines_begin(struct copy_lines *l, const struct copy_series *series)
 {
     const char *name = l->table->name;
+    struct bytes start = bytes_str(name);
     buf_reset(&l->series);
     l->is_series_mangled = false;
     /* A measurement cannot begin with '#', a tab or a byte order mark, which the parser skips at
      * the start of a line. */
     bool is_writable = put_escaped(&l->series, LINE_MEASUREMENT, bytes_str(name)) &&
-                       name[0] != '#' && name[0] != '\t' && strncmp(name, "\xef\xbb\xbf", 3) != 0;
+                       name[0] != '#' && name[0] != '\t' && !utf8_take_mark(&start);
     for (struct json_members m = {.text = series->tags}; json_reader_next(&m);) {
         if (!copy_response_text(m.key, &l->other, &l->is_series_mangled) ||
             !copy_response_text(m.value, &l->text, &l->is_series_mangled)) {

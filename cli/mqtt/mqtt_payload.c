@@ -12,8 +12,6 @@
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 
-#define BYTE_ORDER_MARK "\xef\xbb\xbf"
-
 static bool read_fields(struct line_reader *r)
 {
     struct line_field field;
@@ -28,10 +26,10 @@ static bool read_fields(struct line_reader *r)
 
 static struct bytes trim(struct bytes text)
 {
-    size_t mark = ascii_starts_with(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
+    (void)utf8_take_mark(&text);
     /* Firmware written in C often sends the string's terminating NUL. */
-    size_t zero = text.size > mark && text.data[text.size - 1] == 0 ? 1 : 0;
-    return ascii_trim(bytes_of(text.data + mark, text.size - mark - zero), ascii_is_space);
+    size_t zero = text.size > 0 && text.data[text.size - 1] == 0 ? 1 : 0;
+    return ascii_trim(bytes_of(text.data, text.size - zero), ascii_is_space);
 }
 
 static bool is_structured(struct bytes text)

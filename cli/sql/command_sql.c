@@ -8,9 +8,11 @@
 #include "base/mem.h"
 #include "cli/commands.h"
 #include "cli/import/import_input.h"
+#include "cli/import/import_text.h"
 #include "cli/sql/sql_connection.h"
 #include "cli/sql/sql_printer.h"
 #include "cli/sql/sql_script.h"
+#include "csv/csv_charset.h"
 #include "csv/csv_decoder.h"
 
 struct run {
@@ -252,6 +254,15 @@ static enum cli_exit run_sql(struct cli *cli)
         return cli_usage(cli, "there is no file '%.100s'; to run a statement, put -e before it",
                          path);
     }
+    const char *encoding = flag_text(cli->flags, "encoding");
+    struct err e = {0};
+    if (encoding != NULL && csv_charset_check(encoding, &e) != ERR_OK) {
+        return cli_usage(cli, "--encoding: %s", e.text);
+    }
+    if (path != NULL && import_text_check(path, encoding, &e) != ERR_OK) {
+        (void)err_wrap(&e, "%s: no statement has run", path);
+        return cli_fail(cli, &e);
+    }
     enum cli_exit exit = CLI_OK;
     struct cluster *cluster = cli_cluster(cli, &exit);
     if (cluster == NULL) {
@@ -267,13 +278,15 @@ static enum cli_exit run_sql(struct cli *cli)
     r->path = path != NULL ? path : "-";
     r->from_arguments = from_arguments;
     r->interactive = !from_arguments && path == NULL && cli->terminal && isatty(STDIN_FILENO);
-    r->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);
+    /* The data of a COPY may be binary or name its own encoding, and a typing error must not end
+     * the input. The server checks both. */
+    bool passes = encoding == NULL && (from_arguments || r->interactive);
+    r->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, passes ? "UTF-8" : encoding, "--encoding");
     r->printer = (struct sql_printer){
         .out = &cli->out,
         .style = {.format = cli->format, .kind = RECORD_LIST, .color = cli->color, .name = "rows"},
         .escape_formulas = flag_switch(cli->flags, "escape-formulas"),
     };
-    struct err e = {0};
     bool succeeded = import_input_open(&r->input, r->path, &e) == ERR_OK &&
                      sql_connection_open(&r->connection, cluster, &e) == ERR_OK &&
                      run_all(r, &e) == ERR_OK;
@@ -292,6 +305,10 @@ static const struct flag_definition flags[] = {
      .type = FLAG_LIST,
      .value_name = "SQL",
      .help = "run these statements instead of a file"},
+    {.name = "encoding",
+     .type = FLAG_TEXT,
+     .value_name = "NAME",
+     .help = "the encoding of input that is not UTF-8, such as windows-1252 or utf-16"},
     {.name = "escape-formulas",
      .type = FLAG_SWITCH,
      .help = "in CSV, put ' before text that a spreadsheet would run as a formula"},

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 
 static bool starts_with(struct bytes text, struct bytes start)
 {
@@ -42,8 +43,9 @@ static enum err_code read_line(struct sql_script *s, struct err *e)
             return too_long(s->line_number, e);
         }
     }
-    if (s->line_number == 1 && starts_with(buf_bytes(&s->line), bytes_str("\xef\xbb\xbf"))) {
-        s->line_used = 3;
+    struct bytes rest = buf_bytes(&s->line);
+    if (s->line_number == 1 && utf8_take_mark(&rest)) {
+        s->line_used = s->line.size - rest.size;
     }
     return ERR_OK;
 }

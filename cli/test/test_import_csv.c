@@ -152,6 +152,22 @@ TEST(import_csv, a_contradiction_after_the_sample_stops_it_and_says_what_was_sto
     finish(f);
 }
 
+TEST(import_csv, a_file_with_a_code_page_after_the_sample_stores_nothing)
+{
+    struct buf text = {0};
+    buf_printf(&text, "ts,site\n");
+    for (int i = 0; i < 30; i++) {
+        buf_printf(&text, "%d,%s%100000s\n", i, i < 29 ? "a" : "\xe9", "");
+    }
+    struct fake *f = started();
+    const struct ran *r = RUN(fake_endpoints(f), CREATE, file_of(buf_bytes(&text)));
+    EXPECT_CONTAINS(r->err, "nothing was stored: line 31 is not UTF-8");
+    fake_stop(f);
+    EXPECT_UINT(fake_row_count(f), 0);
+    buf_deinit(&text);
+    finish(f);
+}
+
 TEST(import_csv, each_flag_reaches_the_reader)
 {
     static const char *const cases[][4] = {

@@ -17,7 +17,7 @@ TEST(import_text, a_file_in_utf_16_becomes_utf_8_with_a_last_newline)
     (void)close(fd);
     struct import_text *t = mem_zalloc(sizeof *t);
     struct err e;
-    EXPECT_OK(import_text_open(t, path, &e));
+    EXPECT_OK(import_text_open(t, path, "utf-16le", &e));
     (void)unlink(path);
     EXPECT_OK(import_text_read(t, &e));
     EXPECT(t->ended);

@@ -129,7 +129,7 @@ class Inputs(WithNode):
         forms = {"plain": export.encode(), "zipped": gzip.compress(export.encode()),
                  "windows": export.replace("\n", "\r\n").encode("utf-16")}
         for name, data in forms.items():
-            done = self.import_lines(name, data)
+            done = self.import_lines(name, data, *["--encoding=utf-16"] * (name == "windows"))
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual(self.values(name, "belt"), [[0.5, 3], [0.75], [1]])
 

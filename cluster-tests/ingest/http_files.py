@@ -83,6 +83,21 @@ class Files(unittest.TestCase):
             self.assertEqual(found, status, error)
             self.assertIn(cause, error["message"])
 
+    def test_an_upload_stores_nothing_until_its_encoding_is_named(self):
+        self.sql("CREATE TABLE towns (town text)")
+        for route, text in (("csv", "town\nOslo\nŁódź\n"),
+                            ("json", '{"town": "Oslo"}\n{"town": "Łódź"}')):
+            for encoding in ("windows-1250", "utf-16"):
+                for path in ("preview", route):
+                    url = f"/api/v1/{path}?db=defaultdb&table=towns&progress=true"
+                    status, lines = self.post(url, text.encode(encoding))
+                    self.assertEqual(status, 400, lines)
+                    self.assertRegex(lines[-1]["message"], f"probably .*{encoding}.*--encoding")
+                    status, lines = self.post(f"{url}&encoding={encoding}", text.encode(encoding))
+                    self.assertEqual((status, lines[-1]["refused"]), (200, 0), lines)
+        self.assertEqual(self.sql("SELECT town, count(*) FROM towns GROUP BY 1 ORDER BY 1"),
+                         [["Oslo", "4"], ["Łódź", "4"]])
+
     def test_a_stream_has_all_rows_or_ends_with_the_error(self):
         status, lines = self.stream("SELECT n FROM generate_series(1, $1::int) n",
                                     parameters=[100000])

@@ -234,7 +234,8 @@ class Standalone(WithNodes):
         script.write_bytes(gzip.compress(
             f"{table('t', 'v TEXT')}\r\nCOPY t FROM STDIN (FORMAT csv);\r\n2026-01-01,=ä;,1\r\n"
             "\\.\r\nSELECT v\r\n  FROM t;\r\nSELECT 1,\r\n  nope; DROP TABLE t;".encode("utf-16")))
-        code, out, err = self.sql(str(script))
+        self.assertIn("probably utf-16: set --encoding", self.sql(str(script))[2])
+        code, out, err = self.sql("--encoding=utf-16", str(script))
         self.assertEqual((code, out), (1, "v\n=ä;\n"), err)
         self.assertRegex(err, r'script.sql: line 8: column "nope" does not exist \(SQLSTATE 42703')
 

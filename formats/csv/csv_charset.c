@@ -1,78 +1,70 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Streaming character set conversion with iconv. A character that is split between two pieces is
- * carried over to the next call. */
+/* The only caller of iconv. A struct csv_charset is its descriptor. */
 #include "csv/csv_charset.h"
 
 #include <errno.h>
 #include <iconv.h>
 #include <strings.h>
 
-#include "base/mem.h"
+enum { SPACE_MIN = 64 }; /* holds any one character */
 
-enum { GROWTH_MAX = 4, NOT_CONVERTED = 0xff };
-
-struct csv_charset {
-    iconv_t conversion;
-    struct buf input; /* between calls, the start of an incomplete character */
-    struct buf output;
-};
-
-const char *csv_charset_name(const char *name)
+bool csv_charset_is_utf8(const char *name)
 {
-    static const char *const names[] = {"UTF-8", "GBK", "GB18030", "BIG5"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcasecmp(name, names[i]) == 0) {
-            return names[i];
-        }
-    }
-    return strcasecmp(name, "utf8") == 0 ? names[0] : NULL;
+    return strcasecmp(name, "utf-8") == 0 || strcasecmp(name, "utf8") == 0;
+}
+
+enum err_code csv_charset_check(const char *name, struct err *e)
+{
+    struct csv_charset *c = NULL;
+    enum err_code code = csv_charset_open(name, "UTF-8", &c, e);
+    csv_charset_close(c);
+    return code;
 }
 
 enum err_code csv_charset_open(const char *from, const char *to, struct csv_charset **out,
                                struct err *e)
 {
-    iconv_t conversion = iconv_open(to, from);
-    if ((intptr_t)conversion == -1) {
-        return err_set(e, ERR_UNSUPPORTED, "the C library cannot convert %s to %s", from, to);
+    /* To iconv, an empty name means the locale's encoding, and a slash begins an option. */
+    bool is_name = from[0] != 0 && strchr(from, '/') == NULL;
+    iconv_t conversion = is_name ? iconv_open(to, from) : NULL;
+    if (!is_name || (intptr_t)conversion == -1) {
+        return err_set(e, ERR_INVALID,
+                       "cannot convert '%.40s' to %s: name an encoding that iconv -l lists, such "
+                       "as windows-1252 or utf-16",
+                       from, to);
     }
-    *out = mem_zalloc(sizeof **out);
-    (*out)->conversion = conversion;
+    *out = conversion;
     return ERR_OK;
 }
 
 void csv_charset_close(struct csv_charset *c)
 {
     if (c != NULL) {
-        (void)iconv_close(c->conversion);
-        buf_deinit(&c->input);
-        buf_deinit(&c->output);
-        mem_free(c);
+        (void)iconv_close(c);
     }
 }
 
-bool csv_charset_convert(struct csv_charset *c, struct bytes piece, struct bytes *out)
+/* Returns 0 or iconv's errno. Without 'from', it appends what the conversion still holds back. */
+static int run(struct csv_charset *c, char **from, size_t *left, struct buf *out)
 {
-    buf_reserve(&c->input, piece.size + 1);
-    buf_put_bytes(&c->input, piece);
-    buf_reset(&c->output);
-    size_t space = (c->input.size + 1) * GROWTH_MAX;
-    char *first = (char *)buf_extend(&c->output, space);
-    char *to = first;
-    char *from = (char *)c->input.data;
-    size_t left = c->input.size;
-    bool exact = true;
-    while (left > 0 && iconv(c->conversion, &from, &left, &to, &space) == (size_t)-1) {
-        if (errno == EINVAL && piece.size > 0) {
-            break;
-        }
-        exact = false;
-        *to++ = (char)NOT_CONVERTED;
-        space--;
-        from++;
-        left--;
+    int failure = E2BIG;
+    while (failure == E2BIG) {
+        size_t space = (2 * *left) + SPACE_MIN;
+        char *to = (char *)buf_extend(out, space);
+        failure = iconv(c, from, left, &to, &space) == (size_t)-1 ? errno : 0;
+        out->size -= space;
     }
-    memmove(c->input.data, from, left);
-    c->input.size = left;
-    *out = bytes_of(first, (size_t)(to - first));
-    return exact;
+    return failure;
+}
+
+bool csv_charset_convert(struct csv_charset *c, struct bytes *text, bool is_last, struct buf *out)
+{
+    char *from = NULL;
+    memcpy((void *)&from, (const void *)&text->data, sizeof from); /* iconv() lacks a const */
+    int failure = text->size > 0 ? run(c, &from, &text->size, out) : 0;
+    text->data = (const uint8_t *)from;
+    if (failure == 0 && is_last) {
+        failure = run(c, NULL, &text->size, out);
+    }
+    return failure == 0 || (failure == EINVAL && !is_last);
 }

@@ -1,43 +1,44 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Detects a file's compression and encoding from its first bytes, and converts it to UTF-8 piece by
- * piece. */
+/* Recognises a file's compression by its first bytes, and converts it to UTF-8 piece by piece. */
 #include "csv/csv_decoder.h"
 
-#include <zlib.h>
+#include <inttypes.h>
 
 #include "base/check.h"
 #include "base/mem.h"
 #include "base/utf8.h"
+#include "csv/csv_charset.h"
+#include "proto/ingest/gunzip.h"
 
-enum {
-    PIECE_SIZE = 64 * 1024,
-    MAGIC_SIZE = 4,
-    MAGIC_SIZE_MAX = 5,
-    GZIP_WINDOW_BITS = 16 + MAX_WBITS,
-    NOT_UTF8 = 0xff, /* replaces an unpaired surrogate, so that its row is rejected */
-};
+enum { PIECE_SIZE = 64 * 1024, CHARACTER_SIZE_MAX = 4, MAGIC_SIZE_MAX = 5 };
 
-/*   feed ──► input ── inflate ──► plain ── convert ──► text */
+/*   feed ──► input ── gunzip ──► plain ── charset ──► text */
 struct csv_decoder {
     enum csv_compression compression; /* AUTO: not known yet */
-    enum csv_encoding encoding;       /* AUTO: UTF-8 for now */
-    bool started;                     /* encoding detection has run */
+    const char *encoding;             /* NULL: none is named */
+    const char *option;
+    bool started; /* the first bytes have been checked */
     bool ended;
+    bool allows_zeros;
+    bool has_bad_text;
+    uint64_t line; /* of the next text */
     struct buf input;
     size_t input_used;
-    z_stream stream;
-    bool stream_open;
-    bool in_member; /* inside a gzip member, of which a file may have several */
+    struct gunzip *gunzip;
     struct buf plain;
     size_t plain_used;
+    struct csv_charset *charset;
     struct buf text;
 };
 
-struct csv_decoder *csv_decoder_open(enum csv_compression compression, enum csv_encoding encoding)
+struct csv_decoder *csv_decoder_open(enum csv_compression compression, const char *encoding,
+                                     const char *option)
 {
-    struct csv_decoder *d = mem_zalloc(sizeof *d);
-    d->compression = compression;
-    d->encoding = encoding;
+    struct csv_decoder *d = mem_alloc(sizeof *d);
+    *d = (struct csv_decoder){
+        .compression = compression, .encoding = encoding, .option = option, .line = 1};
+    buf_reserve(&d->input, 1);
+    buf_reserve(&d->plain, 1);
     return d;
 }
 
@@ -46,13 +47,17 @@ void csv_decoder_close(struct csv_decoder *d)
     if (d == NULL) {
         return;
     }
-    if (d->stream_open) {
-        (void)inflateEnd(&d->stream);
-    }
+    gunzip_close(d->gunzip);
+    csv_charset_close(d->charset);
     buf_deinit(&d->input);
     buf_deinit(&d->plain);
     buf_deinit(&d->text);
     mem_free(d);
+}
+
+void csv_decoder_allow_zeros(struct csv_decoder *d)
+{
+    d->allows_zeros = true;
 }
 
 static void drop_used(struct buf *b, size_t *used)
@@ -107,145 +112,87 @@ static enum err_code find_compression(struct csv_decoder *d, struct err *e)
 }
 
 /* Appends up to one piece to 'plain'. After an error, what was appended is not to be used. */
-static enum err_code inflate_piece(struct csv_decoder *d, struct err *e)
-{
-    z_stream *z = &d->stream;
-    if (!d->stream_open) {
-        d->stream_open = inflateInit2(z, GZIP_WINDOW_BITS) == Z_OK;
-        CHECK(d->stream_open);
-    }
-    buf_reserve(&d->plain, PIECE_SIZE);
-    z->next_out = d->plain.data + d->plain.size;
-    z->avail_out = PIECE_SIZE;
-    int result = Z_OK;
-    while (z->avail_out > 0 && result != Z_BUF_ERROR) {
-        size_t left = d->input.size - d->input_used;
-        if (left == 0 && !d->in_member) {
-            break;
-        }
-        uInt size = left < PIECE_SIZE ? (uInt)left : PIECE_SIZE;
-        z->next_in = d->input.data + d->input_used;
-        z->avail_in = size;
-        result = inflate(z, Z_NO_FLUSH);
-        d->input_used += size - z->avail_in;
-        d->in_member = result != Z_STREAM_END;
-        if (result == Z_STREAM_END) {
-            (void)inflateReset(z);
-        } else if (result != Z_OK && result != Z_BUF_ERROR) {
-            return err_set(e, ERR_INVALID, "the gzip data is corrupt: %s",
-                           z->msg == NULL ? "no reason given" : z->msg);
-        }
-    }
-    d->plain.size += PIECE_SIZE - z->avail_out;
-    if (d->ended && d->in_member && z->avail_out == PIECE_SIZE) {
-        return err_set(e, ERR_INVALID, "the gzip data is truncated");
-    }
-    return ERR_OK;
-}
-
 static enum err_code fill_plain(struct csv_decoder *d, struct err *e)
 {
-    if (d->compression == CSV_COMPRESSION_GZIP) {
-        return inflate_piece(d, e);
-    }
-    size_t left = d->input.size - d->input_used;
-    if (left > 0) {
-        size_t size = left < PIECE_SIZE ? left : PIECE_SIZE;
-        buf_put(&d->plain, d->input.data + d->input_used, size);
+    struct bytes rest = bytes_of(d->input.data + d->input_used, d->input.size - d->input_used);
+    if (d->compression != CSV_COMPRESSION_GZIP) {
+        size_t size = rest.size < PIECE_SIZE ? rest.size : PIECE_SIZE;
+        buf_put(&d->plain, rest.data, size);
         d->input_used += size;
+        return ERR_OK;
     }
-    return ERR_OK;
+    size_t before = d->plain.size;
+    d->gunzip = d->gunzip != NULL ? d->gunzip : gunzip_open();
+    enum err_code code = gunzip_read(d->gunzip, &rest, PIECE_SIZE, &d->plain, e);
+    d->input_used = d->input.size - rest.size;
+    if (code == ERR_OK && d->ended && d->plain.size == before && !gunzip_is_whole(d->gunzip)) {
+        return err_set(e, ERR_INVALID, "the gzip data is truncated");
+    }
+    return code;
 }
 
 /* --- encodings --- */
 
-static enum err_code find_encoding(struct csv_decoder *d, struct err *e)
+static void count_lines(struct csv_decoder *d, struct bytes text)
 {
-    const struct buf *b = &d->plain;
-    d->started = true;
-    if (d->encoding != CSV_ENCODING_AUTO) {
+    for (size_t at = 0; at < text.size; d->line++) {
+        const uint8_t *end = memchr(text.data + at, '\n', text.size - at);
+        if (end == NULL) {
+            return;
+        }
+        at = (size_t)(end - text.data) + 1;
+    }
+}
+
+/* Leaves the start of a character in 'plain', unless 'is_last'. */
+static enum err_code check_utf8(struct csv_decoder *d, bool is_last, struct bytes *text,
+                                struct err *e)
+{
+    struct bytes plain = buf_bytes(&d->plain);
+    if (!d->started && plain.size < CHARACTER_SIZE_MAX && !is_last) {
         return ERR_OK;
     }
-    if (starts_with(b, "\xff\xfe\0\0", 4) || starts_with(b, "\0\0\xfe\xff", 4)) {
-        return err_set(e, ERR_INVALID, "the file is in UTF-32: convert it to UTF-8");
+    /* ASCII in UTF-16 would pass as UTF-8 with zero bytes. */
+    const char *wide = d->started ? NULL : utf8_suspect_wide(plain);
+    if (wide != NULL && (!d->allows_zeros || plain.data[0] >= 0xfe)) {
+        return err_set(e, ERR_INVALID, "the file is not UTF-8, but probably %s: set %s to that",
+                       wide, d->option);
     }
-    /* Without a byte order mark, recognize UTF-16 by the zero bytes in its first two characters. */
-    bool even = b->size >= MAGIC_SIZE && b->data[0] == 0 && b->data[2] == 0;
-    bool odd = b->size >= MAGIC_SIZE && b->data[1] == 0 && b->data[3] == 0;
-    if (starts_with(b, "\xff\xfe", 2) || (odd && !even)) {
-        d->encoding = CSV_ENCODING_UTF16LE;
-    } else if (starts_with(b, "\xfe\xff", 2) || (even && !odd)) {
-        d->encoding = CSV_ENCODING_UTF16BE;
-    } else if (starts_with(b, "\xef\xbb\xbf", 3)) {
-        d->encoding = CSV_ENCODING_UTF8;
+    d->started = true;
+    d->plain_used = utf8_valid_size(plain);
+    *text = bytes_of(plain.data, d->plain_used);
+    count_lines(d, *text);
+    if (plain.size - text->size < (is_last ? 1 : CHARACTER_SIZE_MAX)) {
+        return ERR_OK;
     }
-    return ERR_OK;
+    return err_set(e, ERR_INVALID,
+                   "line %" PRIu64
+                   " is not UTF-8 (byte 0x%02x). The file is probably in " UTF8_CODE_PAGES
+                   ": name it with %s. If the file is damaged UTF-8, name utf-8",
+                   d->line, plain.data[text->size], d->option);
 }
 
-static void put_character(struct buf *out, uint32_t c)
+static enum err_code convert(struct csv_decoder *d, bool is_last, struct bytes *text, struct err *e)
 {
-    static const uint8_t leads[] = {0x00, 0xc0, 0xe0, 0xf0};
-    unsigned tail = (c >= 0x80 ? 1U : 0U) + (c >= 0x800 ? 1U : 0U) + (c >= 0x10000 ? 1U : 0U);
-    buf_put_u8(out, (uint8_t)(leads[tail] | c >> (6 * tail)));
-    while (tail-- > 0) {
-        buf_put_u8(out, (uint8_t)(0x80 | ((c >> (6 * tail)) & 0x3f)));
+    struct bytes rest = buf_bytes(&d->plain);
+    if (csv_charset_is_utf8(d->encoding)) {
+        d->plain_used = rest.size;
+        *text = rest;
+        return ERR_OK;
     }
-}
-
-static void convert_windows_1252(struct bytes in, struct buf *out)
-{
-    /* The code points of the bytes 0x80 to 0x9f. Every other byte equals its code point. */
-    static const uint16_t codes[] = {
-        0x20ac, 0x0081, 0x201a, 0x0192, 0x201e, 0x2026, 0x2020, 0x2021, 0x02c6, 0x2030, 0x0160,
-        0x2039, 0x0152, 0x008d, 0x017d, 0x008f, 0x0090, 0x2018, 0x2019, 0x201c, 0x201d, 0x2022,
-        0x2013, 0x2014, 0x02dc, 0x2122, 0x0161, 0x203a, 0x0153, 0x009d, 0x017e, 0x0178,
-    };
-    for (size_t i = 0; i < in.size; i++) {
-        uint8_t c = in.data[i];
-        put_character(out, c >= 0x80 && c < 0xa0 ? codes[c - 0x80] : c);
+    if (d->charset == NULL && csv_charset_open(d->encoding, "UTF-8", &d->charset, e) != ERR_OK) {
+        return ERR_INVALID;
     }
-}
-
-static uint32_t unit_at(const struct csv_decoder *d, size_t at)
-{
-    size_t high = d->encoding == CSV_ENCODING_UTF16LE ? 1 : 0;
-    return (uint32_t)d->plain.data[at + high] << 8 | d->plain.data[at + 1 - high];
-}
-
-/* Returns the bytes used. An incomplete character stays for the next piece. */
-static size_t convert_utf16(struct csv_decoder *d)
-{
-    size_t at = 0;
-    for (; at + 2 <= d->plain.size; at += 2) {
-        uint32_t unit = unit_at(d, at);
-        bool high = (unit & 0xfc00) == 0xd800;
-        if (high && at + 4 > d->plain.size) {
-            break;
-        }
-        if (high && (unit_at(d, at + 2) & 0xfc00) == 0xdc00) {
-            at += 2;
-            put_character(&d->text, 0x10000 + ((unit & 0x3ff) << 10) + (unit_at(d, at) & 0x3ff));
-        } else if ((unit & 0xf800) == 0xd800) {
-            buf_put_u8(&d->text, NOT_UTF8);
-        } else {
-            put_character(&d->text, unit);
-        }
-    }
-    return at;
-}
-
-static struct bytes convert(struct csv_decoder *d)
-{
     buf_reset(&d->text);
-    d->plain_used = d->plain.size;
-    if (d->encoding == CSV_ENCODING_WINDOWS_1252) {
-        convert_windows_1252(buf_bytes(&d->plain), &d->text);
-    } else if (d->encoding == CSV_ENCODING_UTF16LE || d->encoding == CSV_ENCODING_UTF16BE) {
-        d->plain_used = convert_utf16(d);
-    } else {
-        return buf_bytes(&d->plain);
-    }
-    return buf_bytes(&d->text);
+    bool is_valid = csv_charset_convert(d->charset, &rest, is_last, &d->text);
+    d->plain_used = d->plain.size - rest.size;
+    *text = buf_bytes(&d->text);
+    count_lines(d, *text);
+    return is_valid ? ERR_OK
+                    : err_set(e, ERR_INVALID,
+                              "line %" PRIu64 " is not valid %.40s: the file is damaged, or %s "
+                              "must name another encoding",
+                              d->line, d->encoding, d->option);
 }
 
 enum err_code csv_decoder_next(struct csv_decoder *d, struct bytes *text, struct err *e)
@@ -258,55 +205,28 @@ enum err_code csv_decoder_next(struct csv_decoder *d, struct bytes *text, struct
         }
         code = find_compression(d, e);
     }
-    drop_used(&d->plain, &d->plain_used);
-    if (code == ERR_OK) {
+    for (bool has_grown = true; code == ERR_OK && has_grown && text->size == 0;) {
+        drop_used(&d->plain, &d->plain_used);
+        size_t before = d->plain.size;
         code = fill_plain(d, e);
+        has_grown = d->plain.size > before;
+        if (code == ERR_OK) {
+            bool is_last = d->ended && !has_grown;
+            code = d->encoding == NULL ? check_utf8(d, is_last, text, e)
+                                       : convert(d, is_last, text, e);
+            d->has_bad_text = code != ERR_OK;
+        }
     }
-    if (code == ERR_OK && !d->started && (d->plain.size >= MAGIC_SIZE || d->ended)) {
-        code = find_encoding(d, e);
-    }
-    if (code != ERR_OK || !d->started) {
-        return code;
-    }
-    *text = convert(d);
-    if (d->ended && text->size == 0 && d->plain.size > 0) {
-        return err_set(e, ERR_INVALID, "the file ends inside a UTF-16 character");
-    }
-    return ERR_OK;
+    text->size = code == ERR_OK ? text->size : 0;
+    return code;
 }
 
-bool csv_decoder_try_windows_1252(struct csv_decoder *d, struct buf *sample)
+bool csv_decoder_has_bad_text(const struct csv_decoder *d)
 {
-    size_t invalid = 0;
-    size_t valid = 0;
-    for (size_t i = 0; i < sample->size && d->encoding == CSV_ENCODING_AUTO; i++) {
-        if (sample->data[i] < 0x80) {
-            continue;
-        }
-        size_t size = utf8_size(bytes_of(sample->data + i, sample->size - i));
-        valid += size > 0 ? 1 : 0;
-        /* The sample may end inside a character. */
-        invalid += size == 0 && (d->ended || sample->size - i > 3) ? 1 : 0;
-        i += size > 0 ? size - 1 : 0;
-    }
-    if (invalid == 0 || valid > 0) {
-        return false;
-    }
-    struct buf text = {0};
-    convert_windows_1252(buf_bytes(sample), &text);
-    buf_deinit(sample);
-    *sample = text;
-    d->encoding = CSV_ENCODING_WINDOWS_1252;
-    return true;
+    return d->has_bad_text;
 }
 
 bool csv_decoder_is_gzip(const struct csv_decoder *d)
 {
     return d->compression == CSV_COMPRESSION_GZIP;
-}
-
-const char *csv_decoder_encoding_name(const struct csv_decoder *d)
-{
-    static const char *const names[] = {"UTF-8", "UTF-8", "UTF-16LE", "UTF-16BE", "Windows-1252"};
-    return names[d->encoding];
 }

@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 #include "csv/csv_name.h"
 #include "csv/csv_number.h"
 #include "csv/csv_sample.h"
@@ -330,8 +331,8 @@ static bool has_cr_line_ends(struct bytes text)
 /* Excel reads a first line "sep=;". Returns that separator, or zero. */
 static char announced_separator(struct bytes text)
 {
-    size_t at = text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    at += at < text.size && text.data[at] == '"' ? 1 : 0;
+    (void)utf8_take_mark(&text);
+    size_t at = text.size > 0 && text.data[0] == '"' ? 1 : 0;
     if (text.size < at + 6 || !ascii_is_word(bytes_of(text.data + at, 4), "sep=")) {
         return 0;
     }

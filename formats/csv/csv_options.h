@@ -33,7 +33,7 @@ enum csv_time_need {
 
 struct csv_options {
     enum csv_compression compression;
-    enum csv_encoding encoding;
+    const char *encoding; /* never detected; see csv_decoder_open() */
     enum csv_line_ends line_ends;
     char separator;
     char decimal;         /* '.' or ',' */

@@ -11,6 +11,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 
 _Static_assert(CSV_RECORD_SIZE_MAX == 3 * LIMIT_MIB, "as the messages say");
 
@@ -493,15 +494,14 @@ static enum csv_fault take_line_end(struct csv_reader *r)
  * false if more input is needed. */
 static bool skip_unread(struct csv_reader *r)
 {
-    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
-    if (!r->started && r->input.size < sizeof mark && !r->ended) {
-        return false;
+    if (!r->started) {
+        struct bytes rest = buf_bytes(&r->input);
+        if (rest.size < 3 && !r->ended) {
+            return false;
+        }
+        r->at = utf8_take_mark(&rest) ? r->input.size - rest.size : r->at;
+        r->started = true;
     }
-    if (!r->started && r->input.size >= sizeof mark &&
-        memcmp(r->input.data, mark, sizeof mark) == 0) {
-        r->at = sizeof mark;
-    }
-    r->started = true;
     while (r->at < r->input.size && (r->skipping || r->line < r->syntax.line_first)) {
         while (r->kinds[r->input.data[r->at]] != LINE_END) {
             r->at++;

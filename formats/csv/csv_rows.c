@@ -7,6 +7,7 @@
 
 #include "base/mem.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 #include "csv/csv_name.h"
 #include "csv/csv_sample.h"
 
@@ -73,8 +74,8 @@ static bool is_header(const struct csv_record *header, const struct csv_record *
 {
     for (size_t i = 0; i < header->count && i < record->count; i++) {
         struct bytes text = record->fields[i].text;
-        if (i == 0 && text.size >= 3 && memcmp(text.data, "\xef\xbb\xbf", 3) == 0) {
-            text = bytes_of(text.data + 3, text.size - 3);
+        if (i == 0) {
+            (void)utf8_take_mark(&text);
         }
         if (!bytes_equal(text, header->fields[i].text)) {
             return false;

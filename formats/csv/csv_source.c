@@ -36,7 +36,7 @@ struct csv_source *csv_source_open(const struct csv_options *options)
 {
     struct csv_source *s = mem_zalloc(sizeof *s);
     s->options = options;
-    s->decoder = csv_decoder_open(options->compression, options->encoding);
+    s->decoder = csv_decoder_open(options->compression, options->encoding, "--encoding");
     return s;
 }
 
@@ -193,10 +193,6 @@ enum err_code csv_source_detect(struct csv_source *s, struct err *e)
     csv_dialect_deinit(&s->dialect);
     csv_layout_deinit(&s->layout);
     buf_reset(&s->notes);
-    if (csv_decoder_try_windows_1252(s->decoder, &s->sample)) {
-        buf_printf(&s->notes, "the file is not UTF-8, so it is read as Windows-1252 (--encoding "
-                              "overrides this)\n");
-    }
     struct bytes text = whole_lines(s);
     struct csv_sample sample = {0};
     code = csv_dialect_detect(text, s->options, &s->dialect, &s->notes, e);
@@ -314,7 +310,8 @@ static void describe_dialect(const struct csv_source *s, struct buf *out)
     char separator[] = {'\'', d->syntax.separator, '\'', '\0'};
     buf_printf(out, "dialect: %s%s, %s line ends, separator %s, decimal %s%s",
                csv_decoder_is_gzip(s->decoder) ? "gzip, " : "",
-               csv_decoder_encoding_name(s->decoder), d->syntax.cr_ends_lines ? "CR" : ends,
+               s->options->encoding != NULL ? s->options->encoding : "UTF-8",
+               d->syntax.cr_ends_lines ? "CR" : ends,
                d->syntax.separator == '\t' ? "tab" : separator, comma ? "comma" : "point",
                comma && point ? " or point by column" : "");
     if (d->header.count > 0) {

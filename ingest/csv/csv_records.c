@@ -18,8 +18,9 @@
 
 enum {
     PIECE_SIZE = 64 * LIMIT_KIB,
-    SAMPLE_REJECTS_MAX = 100,   /* sampled rows that may fail to fit the detected format */
-    DISTINCT_MAX = 1024 * 1024, /* rows among which repeated keys are counted; 16 MiB */
+    CHECKED_SIZE_MAX = 1024 * LIMIT_MIB, /* text whose encoding is checked before the first row */
+    SAMPLE_REJECTS_MAX = 100,            /* sampled rows that may fail to fit the detected format */
+    DISTINCT_MAX = 1024 * 1024,          /* rows among which repeated keys are counted; 16 MiB */
 };
 
 struct csv_records {
@@ -61,6 +62,7 @@ static enum err_code read_options(struct csv_records *c, struct io *io, struct e
     const struct csv_request *r = c->request;
     struct csv_options *o = &c->options;
     *o = (struct csv_options){.time_column = r->time_column,
+                              .encoding = r->encoding,
                               .tags = r->tags,
                               .types = r->types,
                               .skip = r->skip,
@@ -138,6 +140,31 @@ static enum err_code plan(struct csv_records *c, struct err *e)
     return import_plan_init(&c->plan, &request, layout, c->table, e);
 }
 
+enum err_code csv_records_decode(const struct csv_request *request, size_t size_max,
+                                 struct buf *text, struct err *e)
+{
+    struct csv_decoder *d = csv_decoder_open(CSV_COMPRESSION_AUTO, request->encoding, "--encoding");
+    struct cursor in = cursor_of(request->file);
+    struct bytes piece = {0};
+    enum err_code code = ERR_OK;
+    for (size_t size = 0; code == ERR_OK && size <= size_max && (piece.size > 0 || in.size > 0);
+         size += piece.size) {
+        if (piece.size == 0) {
+            csv_decoder_feed(d, cursor_take(&in, in.size < PIECE_SIZE ? in.size : PIECE_SIZE));
+        }
+        if (in.size == 0 && !request->is_start) {
+            csv_decoder_end(d);
+        }
+        code = csv_decoder_next(d, &piece, e);
+        if (text != NULL) {
+            buf_put_bytes(text, piece);
+        }
+    }
+    code = text != NULL || csv_decoder_has_bad_text(d) ? code : ERR_OK;
+    csv_decoder_close(d);
+    return code;
+}
+
 enum err_code csv_records_open(const struct csv_request *request, struct io *io,
                                const struct table *table, struct csv_records **out, struct err *e)
 {
@@ -147,6 +174,10 @@ enum err_code csv_records_open(const struct csv_request *request, struct io *io,
         return err_set(e, ERR_INVALID, "the file is empty");
     }
     if (read_options(c, io, e) != ERR_OK || (table != NULL && take_table(c, table, e) != ERR_OK)) {
+        return e->code;
+    }
+    if (!request->wants_sample &&
+        csv_records_decode(request, CHECKED_SIZE_MAX, NULL, e) != ERR_OK) {
         return e->code;
     }
     c->source = csv_source_open(&c->options);

@@ -25,7 +25,13 @@ struct csv_request {
     const char *tags, *tag_value, *types, *skip, *missing, *names;
     const char *time_column, *time_format, *time_zone, *clock_change;
     const char *separator, *decimal;
+    const char *encoding; /* NULL: UTF-8 */
 };
+
+/* Appends the file to 'text' in UTF-8, and stops once that has more than 'size_max' bytes. Without
+ * 'text', it fails only if the file is not in its encoding. The file need not be CSV. */
+MUST_CHECK enum err_code csv_records_decode(const struct csv_request *request, size_t size_max,
+                                            struct buf *text, struct err *e);
 
 /* Detects the file's format. Borrows the request. If the table does not exist, 'table' is NULL and
  * a definition is guessed. An error says why the file is rejected. Call csv_records_close() on *out

@@ -289,23 +289,6 @@ static enum err_code read_json(const struct file_preview *f, struct bytes text, 
 
 /* --- CSV and JSON --- */
 
-/* Decompresses and decodes the beginning of the file. Returns whether more may follow. Errors are
- * ignored here, and reported when the file is read as CSV. */
-static bool decode_start(struct bytes file, struct buf *text)
-{
-    struct csv_decoder *d = csv_decoder_open(CSV_COMPRESSION_AUTO, CSV_ENCODING_AUTO);
-    struct bytes piece = {0};
-    struct err ignored;
-    csv_decoder_feed(d, file);
-    csv_decoder_end(d);
-    while (text->size < CSV_SAMPLE_SIZE && csv_decoder_next(d, &piece, &ignored) == ERR_OK &&
-           piece.size > 0) {
-        buf_put_bytes(text, piece);
-    }
-    csv_decoder_close(d);
-    return text->size >= CSV_SAMPLE_SIZE;
-}
-
 void file_preview_put_notes(struct json_writer *j, struct bytes text)
 {
     json_key(j, "notes");
@@ -351,7 +334,11 @@ enum err_code file_preview_put(const struct file_preview *p, struct buf *out, st
 {
     struct parts parts = {0};
     struct buf text = {0};
-    bool is_start = decode_start(p->csv->file, &text) || p->csv->is_start;
+    if (csv_records_decode(p->csv, CSV_SAMPLE_SIZE - 1, &text, e) != ERR_OK) {
+        buf_deinit(&text);
+        return e->code;
+    }
+    bool is_start = text.size >= CSV_SAMPLE_SIZE || p->csv->is_start;
     enum data_format format = data_format_guess(buf_bytes(&text));
     enum err_code code = ERR_OK;
     if (format == DATA_FORMAT_LINES) {

@@ -75,25 +75,43 @@ static bool is_ascii(struct bytes text)
     return (bits & UINT64_C(0x8080808080808080)) == 0;
 }
 
-bool utf8_is_valid(struct bytes text)
+size_t utf8_valid_size(struct bytes text)
 {
-    if (text.size >= 2 * sizeof(uint64_t) && is_ascii(text)) {
-        return true;
-    }
     size_t at = skip_ascii(text.data, text.size);
     while (at < text.size) {
         const uint8_t *p = text.data + at;
         bool is_pair = text.size - at > 1 && p[0] >= 0xc2 && p[0] <= 0xdf && (p[1] & 0xc0) == 0x80;
         size_t size = is_pair ? 2 : utf8_size(bytes_of(p, text.size - at));
         if (size == 0) {
-            return false;
+            break;
         }
         at += size;
         if (at < text.size && text.data[at] < 0x80) {
             at += skip_ascii(text.data + at, text.size - at);
         }
     }
-    return true;
+    return at;
+}
+
+bool utf8_is_valid(struct bytes text)
+{
+    return (text.size >= 2 * sizeof(uint64_t) && is_ascii(text)) ||
+           utf8_valid_size(text) == text.size;
+}
+
+const char *utf8_suspect_wide(struct bytes start)
+{
+    /* Indexed by one bit for each zero byte. An ASCII character has one or three of them. */
+    static const char *const by_zeros[16] = {
+        [0x5] = "utf-16be", [0xa] = "utf-16le", [0x7] = "utf-32be", [0xe] = "utf-32le"};
+    unsigned zeros = 0;
+    for (size_t i = 0; i < 4 && i < start.size; i++) {
+        zeros |= start.data[i] == 0 ? 1U << i : 0;
+    }
+    if (bytes_take_prefix(&start, "\xff\xfe") || bytes_take_prefix(&start, "\xfe\xff")) {
+        return zeros == 0xc ? "utf-32" : "utf-16";
+    }
+    return zeros == 0x3 ? "utf-32" : by_zeros[zeros];
 }
 
 /* Each character has exactly one byte that is not a continuation byte. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* UTF-8 validation (RFC 3629) and character counting. */
+/* UTF-8 validation (RFC 3629), character counting, and the byte order mark. */
 #ifndef TIDEMARK_BASE_UTF8_H
 #define TIDEMARK_BASE_UTF8_H
 
@@ -12,8 +12,22 @@
  * sequence is malformed, overlong, a surrogate or above U+10FFFF. */
 size_t utf8_size(struct bytes text);
 bool utf8_is_valid(struct bytes text);
+/* Returns the size of the longest prefix that is valid. */
+size_t utf8_valid_size(struct bytes text);
 /* Counts the characters of valid UTF-8. */
 size_t utf8_count(struct bytes text);
+
+/* The likely cause, for a message about a text that is not UTF-8. */
+#define UTF8_CODE_PAGES "a code page such as windows-1252 or windows-1250"
+
+/* For messages: the kind of UTF-16 or UTF-32 that the first four bytes suggest, or NULL. */
+const char *utf8_suspect_wide(struct bytes start);
+
+/* Removes a byte order mark from the start of *text. Returns whether there was one. */
+static inline bool utf8_take_mark(struct bytes *text)
+{
+    return bytes_take_prefix(text, "\xef\xbb\xbf");
+}
 
 /* Whether a valid text has more characters than a limit. 0 is no limit. */
 static inline bool utf8_exceeds(struct bytes text, size_t count_max)

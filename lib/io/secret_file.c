@@ -26,11 +26,8 @@ static size_t size_without_blank_lines(struct bytes text)
 enum err_code secret_file_parse(struct bytes content, char dst[SECRET_FILE_SIZE_MAX + 1],
                                 struct err *e)
 {
-    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
     struct bytes line = content;
-    if (line.size >= sizeof mark && memcmp(line.data, mark, sizeof mark) == 0) {
-        line = bytes_of(line.data + sizeof mark, line.size - sizeof mark);
-    }
+    (void)utf8_take_mark(&line);
     line.size = size_without_blank_lines(line);
     if (line.size == 0) {
         return err_set(e, ERR_INVALID, "it is empty");

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-tidemark_component(NAME rpc DEPS base io proto LIBS uv nghttp2 z ssl)
+tidemark_component(NAME rpc DEPS base io proto LIBS uv nghttp2 ssl)
 
 # The same server, asked by a client that is not ours.
 tidemark_test_executable(grpcio_server PLAIN "${CMAKE_CURRENT_SOURCE_DIR}/test/grpcio_server.c" rpc)

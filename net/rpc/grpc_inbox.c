@@ -3,7 +3,7 @@
 #include "rpc/grpc_inbox.h"
 
 #include "base/check.h"
-#include "rpc/http_gunzip.h"
+#include "proto/ingest/gunzip.h"
 
 enum { FLAG_COMPRESSED = 1 };
 
@@ -58,10 +58,10 @@ enum grpc_inbox_result grpc_inbox_peek(const struct grpc_inbox *inbox, struct by
 /* Replaces the payload in *message with its decompressed form. */
 static enum grpc_inbox_result decompress(struct grpc_inbox *inbox, struct bytes *message)
 {
-    struct http_gunzip *z = http_gunzip_open();
-    enum err_code code = http_gunzip_take(z, *message, inbox->size_max, &inbox->decompressed);
-    bool whole = code == ERR_OK && http_gunzip_is_whole(z);
-    http_gunzip_close(z);
+    struct gunzip *z = gunzip_open();
+    enum err_code code = gunzip_take(z, *message, inbox->size_max, &inbox->decompressed);
+    bool whole = code == ERR_OK && gunzip_is_whole(z);
+    gunzip_close(z);
     if (!whole) {
         buf_deinit(&inbox->decompressed);
         return code == ERR_FULL ? GRPC_INBOX_TOO_LARGE : GRPC_INBOX_CORRUPT;

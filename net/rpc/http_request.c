@@ -59,7 +59,7 @@ void http_request_free(struct http_request *r)
     if (r->stream != NULL) {
         http_stream_close(r->stream);
     }
-    http_gunzip_close(r->gunzip);
+    gunzip_close(r->gunzip);
     http_head_deinit(&r->head);
     release_body(r);
     buf_deinit(&r->headers);
@@ -112,7 +112,7 @@ struct http_refusal http_request_judge(struct http_request *r)
         return fine;
     }
     if (strcasecmp(coding, "gzip") == 0) {
-        r->gunzip = http_gunzip_open();
+        r->gunzip = gunzip_open();
     } else if (!r->route->unpacks_body) {
         return (struct http_refusal){HTTP_UNSUPPORTED_MEDIA_TYPE,
                                      "only the content encoding gzip is supported"};
@@ -129,7 +129,7 @@ struct http_refusal http_request_add(struct http_request *r, struct bytes piece)
         r->body = s->spares[--s->spare_count];
     }
     if (r->gunzip != NULL) {
-        code = http_gunzip_take(r->gunzip, piece, size_max, &r->body);
+        code = gunzip_take(r->gunzip, piece, size_max, &r->body);
     } else if (piece.size > size_max - r->body.size) {
         code = ERR_FULL;
     } else if (r->body.data != NULL && piece.data == r->body.data + r->body.size) {
@@ -147,8 +147,8 @@ struct http_refusal http_request_add(struct http_request *r, struct bytes piece)
 
 struct http_refusal http_request_whole(struct http_request *r)
 {
-    bool cut = r->gunzip != NULL && !http_gunzip_is_whole(r->gunzip);
-    http_gunzip_close(r->gunzip);
+    bool cut = r->gunzip != NULL && !gunzip_is_whole(r->gunzip);
+    gunzip_close(r->gunzip);
     r->gunzip = NULL;
     return cut ? (struct http_refusal){HTTP_BAD_REQUEST, "the gzip body is truncated"} : fine;
 }

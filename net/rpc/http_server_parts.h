@@ -13,9 +13,9 @@
 #include <sys/queue.h>
 
 #include "base/limits.h"
+#include "proto/ingest/gunzip.h"
 #include "rpc/byte_queue.h"
 #include "rpc/http_body.h"
-#include "rpc/http_gunzip.h"
 #include "rpc/http_head.h"
 #include "rpc/http_server.h"
 #include "rpc/net_server.h"
@@ -29,7 +29,7 @@ struct http_request {
     const struct http_route *route;
     struct http_head head;
     struct guard_pass pass;
-    struct http_gunzip *gunzip; /* owned; set while a gzip body is arriving */
+    struct gunzip *gunzip;      /* owned; set while a gzip body is arriving */
     struct http_stream *stream; /* owned; may be NULL */
     struct buf body;
     size_t counted; /* bytes of 'body' counted in the server's input_size */

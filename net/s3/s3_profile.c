@@ -2,8 +2,8 @@
 /* A parser for the INI-style credentials and config files of AWS. */
 #include "s3/s3_profile.h"
 
-#include "base/secret.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 
 static const char *const field_names[S3_FIELD_COUNT] = {
     [S3_KEY_ID] = "aws_access_key_id",
@@ -186,32 +186,14 @@ static enum err_code take_lines(struct parser *p, struct bytes text, struct err 
     return p->was_found ? ERR_OK : err_set(e, ERR_NOT_FOUND, "it has no profile [%s]", p->wanted);
 }
 
-/* Converts UTF-16 to single bytes. Keys and endpoints are ASCII, so other characters may be
- * lost. */
-static void narrow_utf16(struct bytes text, struct buf *out)
-{
-    size_t low = text.data[0] == 0xff ? 0 : 1;
-    buf_reserve(out, text.size);
-    for (size_t i = 2; i + 1 < text.size; i += 2) {
-        buf_put_u8(out, text.data[i + 1 - low] == 0 ? text.data[i + low] : 0xff);
-    }
-}
-
 enum err_code s3_profile_parse(struct bytes text, const char *name, struct s3_profile *out,
                                struct err *e)
 {
-    struct buf narrow = {0};
     memset(out, 0, sizeof *out);
-    if (ascii_starts_with(text, "\xef\xbb\xbf")) {
-        text = after(text, 3);
-    } else if (ascii_starts_with(text, "\xff\xfe") || ascii_starts_with(text, "\xfe\xff")) {
-        narrow_utf16(text, &narrow);
-        text = buf_bytes(&narrow);
+    const char *wide = utf8_suspect_wide(text);
+    if (wide != NULL) {
+        return err_set(e, ERR_INVALID, "it is not UTF-8, but probably %s: save it as UTF-8", wide);
     }
-    enum err_code code = take_lines(&(struct parser){.wanted = name, .out = out}, text, e);
-    if (narrow.size > 0) {
-        secret_wipe(narrow.data, narrow.size);
-    }
-    buf_deinit(&narrow);
-    return code;
+    (void)utf8_take_mark(&text);
+    return take_lines(&(struct parser){.wanted = name, .out = out}, text, e);
 }

@@ -8,7 +8,7 @@
  *     addressing_style = ...
  *
  * Names of settings have any case, and unknown ones are ignored. A value may be in quotes. The text
- * is UTF-8, or UTF-16 with a byte order mark. No message quotes the content. */
+ * is UTF-8. No message quotes the content. */
 #ifndef TIDEMARK_BUCKET_S3_PROFILE_H
 #define TIDEMARK_BUCKET_S3_PROFILE_H
 

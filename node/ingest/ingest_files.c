@@ -35,7 +35,8 @@ static struct csv_request read_request(struct http_request *http, struct bytes b
                                 .time_zone = option(http, "time_zone"),
                                 .clock_change = option(http, "clock_change"),
                                 .separator = option(http, "separator"),
-                                .decimal = option(http, "decimal")};
+                                .decimal = option(http, "decimal"),
+                                .encoding = option(http, "encoding")};
 }
 
 /* Checks the user's rights before the file is read, because error messages about the file reveal

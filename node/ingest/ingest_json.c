@@ -6,6 +6,7 @@
 
 #include "base/suggestion.h"
 #include "base/text/json_text.h"
+#include "ingest/csv/csv_records.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/json_points.h"
 #include "node/member/kept/member_kept.h"
@@ -25,6 +26,7 @@ struct json_call {
     struct json_request request;
     struct json_records *records;
     struct json_points points;
+    struct buf converted; /* the body in UTF-8, if the request names an encoding */
     /* Set if the client wants a streamed response with progress lines. */
     struct net_handoff *stream;
 };
@@ -35,6 +37,7 @@ static void release(void *state)
     json_points_deinit(&j->points);
     json_records_close(j->records);
     json_request_deinit(&j->request);
+    buf_deinit(&j->converted);
     mem_free(j);
 }
 
@@ -295,7 +298,7 @@ static enum err_code check_format(struct bytes body, struct err *e)
         [DATA_FORMAT_PARQUET] = ("the body is Parquet, which Tidemark does not read: convert it to "
                                  "JSON lines"),
         [DATA_FORMAT_GZIP] = "the body is compressed: add the header Content-Encoding: gzip",
-        [DATA_FORMAT_UTF16] = "the body is in UTF-16: send it in UTF-8",
+        [DATA_FORMAT_UTF16] = "the body is not UTF-8, but probably UTF-16: add encoding=utf-16",
     };
     if (body.size == 0) {
         return err_set(e, ERR_INVALID, "the body is empty: send an object, an array or JSON lines");
@@ -331,13 +334,33 @@ enum err_code ingest_json_read_parameters(struct http_request *http, struct json
     return code;
 }
 
-static enum err_code read_http(struct http_request *http, struct bytes body, struct json_request *r,
+/* Replaces *body by its text in UTF-8. The upload of a file is refused as a whole if it has another
+ * encoding. A collector would drop the whole batch, so it loses only the bad records. */
+static enum err_code decode(struct http_request *http, struct json_call *j, struct bytes *body,
+                            struct err *e)
+{
+    const char *encoding = ingest_parameter(http, "encoding");
+    const struct csv_request file = {.file = *body, .encoding = encoding[0] != 0 ? encoding : NULL};
+    if (file.encoding == NULL) {
+        return j->stream != NULL && data_format_guess(*body) != DATA_FORMAT_GZIP
+                   ? csv_records_decode(&file, INGEST_BODY_SIZE_MAX, NULL, e)
+                   : ERR_OK;
+    }
+    enum err_code code = csv_records_decode(&file, INGEST_BODY_SIZE_MAX, &j->converted, e);
+    *body = buf_bytes(&j->converted);
+    return body->size <= INGEST_BODY_SIZE_MAX
+               ? code
+               : err_set(e, ERR_RANGE, "the body is too large in UTF-8: use tidemark import");
+}
+
+static enum err_code read_http(struct http_request *http, struct json_call *j, struct bytes *body,
                                struct err *e)
 {
-    if (check_format(body, e) != ERR_OK || ingest_json_read_parameters(http, r, e) != ERR_OK) {
+    if (decode(http, j, body, e) != ERR_OK || check_format(*body, e) != ERR_OK ||
+        ingest_json_read_parameters(http, &j->request, e) != ERR_OK) {
         return e->code;
     }
-    return json_request_add_document(r, (struct json_document){.text = body}, e);
+    return json_request_add_document(&j->request, (struct json_document){.text = *body}, e);
 }
 
 void ingest_json_post(struct http_request *http, struct bytes body, void *service)
@@ -350,7 +373,7 @@ void ingest_json_post(struct http_request *http, struct bytes body, void *servic
     if (strcmp(ingest_parameter(http, "progress"), "true") == 0) {
         j->stream = http_stream_open(http, "application/x-ndjson");
     }
-    if (read_http(http, body, &j->request, &e) != ERR_OK ||
+    if (read_http(http, j, &body, &e) != ERR_OK ||
         start(service, j, (struct ingest_request){.http = http, .text = body}, &e) != ERR_OK) {
         release(j);
         http_request_refuse(http, http_status_of_err(e.code), e.text);

@@ -149,7 +149,8 @@ static const char *reason_of(const struct ingest_report *report)
         [DATA_FORMAT_PARQUET] = "the body is Parquet, which Tidemark does not read: convert it to "
                                 "line protocol",
         [DATA_FORMAT_GZIP] = "the body is compressed: add the header Content-Encoding: gzip",
-        [DATA_FORMAT_UTF16] = "the body is in UTF-16: send it in UTF-8",
+        [DATA_FORMAT_UTF16] = "the body is not UTF-8, but probably UTF-16: convert it, or load it "
+                              "with tidemark import --lines and --encoding",
     };
     const char *text = report->refused_count == report->record_count
                            ? advice[data_format_guess(report->request->text)]

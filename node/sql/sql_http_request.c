@@ -144,7 +144,8 @@ enum err_code sql_http_request_read(struct bytes body, struct sql_http_request *
     *out = (struct sql_http_request){.row_limit = SQL_LIMIT_HTTP_ROWS};
     size_t offset = 0;
     if (!utf8_is_valid(body)) {
-        return err_set(e, ERR_INVALID, "the body is not UTF-8");
+        return err_set(e, ERR_INVALID,
+                       "the body is not UTF-8, but probably in UTF-16 or a code page: convert it");
     }
     if (json_reader_check(body, &offset) != JSON_FINE) {
         return err_set(e, ERR_INVALID,

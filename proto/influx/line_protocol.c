@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 #include "proto/number_text.h"
 
 const char *line_type_name(enum line_type type)
@@ -106,11 +107,9 @@ static void leave_line(struct line_reader *r)
 void line_reader_init(struct line_reader *r, struct bytes text)
 {
     static const uint8_t nothing;
-    static const uint8_t mark[] = {0xef, 0xbb, 0xbf};
+    (void)utf8_take_mark(&text);
     const uint8_t *data = text.data == NULL ? &nothing : text.data;
-    bool marked = text.size >= sizeof mark && memcmp(data, mark, sizeof mark) == 0;
-    *r = (struct line_reader){
-        .number = 1, .at = data + (marked ? sizeof mark : 0), .end = data + text.size};
+    *r = (struct line_reader){.number = 1, .at = data, .end = data + text.size};
 }
 
 void line_reader_go_to(struct line_reader *r, const uint8_t *at, uint64_t number)

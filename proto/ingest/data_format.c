@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/text/ascii.h"
+#include "base/utf8.h"
 #include "proto/influx/line_protocol.h"
 
 enum { SAMPLE_SIZE = 64 * LIMIT_KIB };
@@ -33,7 +34,7 @@ static void skip_comments(struct bytes *text)
  * "[time],[value]". */
 static bool is_json(struct bytes text)
 {
-    (void)bytes_take_prefix(&text, "\xef\xbb\xbf");
+    (void)utf8_take_mark(&text);
     skip_comments(&text);
     if (take_token(&text, "[") && take_token(&text, "]")) {
         return text.size == 0;
@@ -76,7 +77,7 @@ enum data_format data_format_guess(struct bytes start)
     if (bytes_take_prefix(&rest, "\x1f\x8b")) {
         return DATA_FORMAT_GZIP;
     }
-    if (bytes_take_prefix(&rest, "\xff\xfe") || bytes_take_prefix(&rest, "\xfe\xff")) {
+    if (utf8_suspect_wide(text) != NULL) {
         return DATA_FORMAT_UTF16;
     }
     if (is_lines(text)) {

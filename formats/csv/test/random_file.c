@@ -200,20 +200,6 @@ static void put_head(struct writer *w)
     end_line(w);
 }
 
-/* The text has no characters beyond U+FFFF. */
-static void encode_utf16(struct bytes text, struct buf *out)
-{
-    buf_put_u16(out, 0xfeff);
-    for (size_t i = 0; i < text.size;) {
-        unsigned c = text.data[i++];
-        unsigned tail = (c >= 0xc0 ? 1U : 0U) + (c >= 0xe0 ? 1U : 0U);
-        for (c &= tail == 0 ? 0x7fU : 0x3fU >> tail; tail > 0; tail--) {
-            c = c << 6 | (text.data[i++] & 0x3fU);
-        }
-        buf_put_u16(out, (uint16_t)c);
-    }
-}
-
 static bool numbers_are_ambiguous(const struct writer *w)
 {
     bool shown = w->shows_mark[0] || w->shows_mark[1];
@@ -261,11 +247,7 @@ void random_file_make(uint64_t seed, struct random_file *out)
     }
     out->ambiguous =
         !shows_order || strstr(w.spelling.pattern, "/%y") != NULL || numbers_are_ambiguous(&w);
-    if (random_chance(&w.random, 1, 5)) {
-        encode_utf16(buf_bytes(&w.text), &out->bytes);
-    } else {
-        buf_printf(&out->bytes, "%s", random_chance(&w.random, 1, 5) ? "\xef\xbb\xbf" : "");
-        buf_put_bytes(&out->bytes, buf_bytes(&w.text));
-    }
+    buf_printf(&out->bytes, "%s", random_chance(&w.random, 1, 5) ? "\xef\xbb\xbf" : "");
+    buf_put_bytes(&out->bytes, buf_bytes(&w.text));
     buf_deinit(&w.text);
 }

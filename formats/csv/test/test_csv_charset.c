@@ -6,21 +6,19 @@
 TEST(csv_charset, a_character_may_span_pieces)
 {
     struct csv_charset *c = NULL;
-    struct bytes out;
-    REQUIRE_OK(csv_charset_open(csv_charset_name("gbk"), csv_charset_name("utf8"), &c, NULL));
-    EXPECT(csv_charset_convert(c, bytes_str("a\xd6"), &out) && bytes_equal(out, bytes_str("a")));
-    EXPECT(csv_charset_convert(c, bytes_str("\xd0\xd6"), &out) &&
-           bytes_equal(out, bytes_str("\xe4\xb8\xad")));
-    EXPECT(!csv_charset_convert(c, bytes_str(""), &out) && bytes_equal(out, bytes_str("\xff")));
+    struct buf out = {0};
+    struct bytes text = bytes_str("a\xd6\xd0\xd6");
+    REQUIRE_OK(csv_charset_open("gbk", "utf8", &c, NULL));
+    EXPECT(csv_charset_convert(c, &text, false, &out));
+    EXPECT(!csv_charset_convert(c, &text, true, &out));
+    EXPECT(bytes_equal(text, bytes_str("\xd6")));
+    EXPECT(bytes_equal(buf_bytes(&out), bytes_str("a\xe4\xb8\xad")));
     csv_charset_close(c);
+    buf_deinit(&out);
 }
 
-TEST(csv_charset, a_missing_character_is_reported)
+TEST(csv_charset, a_name_cannot_ask_iconv_to_drop_characters_or_to_follow_the_locale)
 {
-    struct csv_charset *c = NULL;
-    struct bytes out;
-    REQUIRE_OK(csv_charset_open("UTF-8", "BIG5", &c, NULL));
-    EXPECT(!csv_charset_convert(c, bytes_str("\xf0\x9f\x98\x80"), &out));
-    EXPECT(csv_charset_name("latin1") == NULL);
-    csv_charset_close(c);
+    EXPECT_ERR(csv_charset_check("latin1//IGNORE", NULL), ERR_INVALID);
+    EXPECT_ERR(csv_charset_check("", NULL), ERR_INVALID);
 }

@@ -128,7 +128,7 @@ TEST(csv_source, says_what_it_understood)
     EXPECT_STR(
         READ("Pumps\r\nday;pump;id;Gr\xf6\xdf"
              "e\r\n31.01.2026;p1;7;1,5\r\n",
-             .tags = "pump", .skip = "id")
+             .tags = "pump", .skip = "id", .encoding = "Windows-1252")
             ->said,
         "dialect: Windows-1252, CRLF line ends, separator ';', decimal comma, header on line 2\n"
         "time: 'day', format dmy (%d.%m.%Y), zone UTC; '31.01.2026' is 2026-01-31T00:00:00.000Z\n"
@@ -136,6 +136,5 @@ TEST(csv_source, says_what_it_understood)
         "columns: Gr\xc3\xb6\xc3\x9f"
         "e (double)\n"
         "left out: id\n"
-        "the file is not UTF-8, so it is read as Windows-1252 (--encoding overrides this)\n"
         "skipped line 1: before the header (--header-line overrides this)\n");
 }

@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "base/text/json_scalars.h"
+#include "base/utf8.h"
 
 enum { NOT_LISTED = JSON_RECORD_MEMBERS_MAX };
 
@@ -32,7 +33,6 @@ struct parser {
 };
 
 static const char any_value[] = "a value";
-static const uint8_t byte_order_mark[] = {0xef, 0xbb, 0xbf};
 
 static const uint8_t *fail(struct parser *p, const uint8_t *at, const char *expected)
 {
@@ -236,12 +236,12 @@ static void skip_separators(struct json_stream *s)
 {
     while (s->at < s->text.size) {
         const uint8_t *at = s->text.data + s->at;
+        struct bytes rest = bytes_of(at, s->text.size - s->at);
         if (*at == (s->in_array ? ']' : '[')) {
             s->in_array = !s->in_array;
-        } else if (*at == byte_order_mark[0] && s->text.size - s->at >= sizeof byte_order_mark &&
-                   memcmp(at, byte_order_mark, sizeof byte_order_mark) == 0) {
-            s->at += sizeof byte_order_mark - 1;
-            s->line_start += sizeof byte_order_mark;
+        } else if (utf8_take_mark(&rest)) {
+            s->at += (size_t)(rest.data - at) - 1;
+            s->line_start += (size_t)(rest.data - at);
         } else if (*at != ',' && !json_is_blank(*at)) {
             return;
         }

@@ -145,7 +145,7 @@ static enum err_code check_utf8(const struct parser *start)
     while (p.at < p.size) {
         size_t size = utf8_size(bytes_of(p.text + p.at, p.size - p.at));
         if (size == 0) {
-            return fail_at(&p, p.at, "invalid UTF-8");
+            return fail_at(&p, p.at, "invalid UTF-8; save the file as UTF-8");
         }
         p.at += size;
         if (size == 1 && p.text[p.at - 1] == '\n') {
@@ -657,10 +657,7 @@ enum err_code toml_parse(struct bytes text, struct toml **out, struct err *e)
 {
     CHECK(out != NULL);
     CHECK(text.size < UINT32_MAX);
-    struct bytes mark = bytes_str("\xef\xbb\xbf");
-    if (text.size >= mark.size && memcmp(text.data, mark.data, mark.size) == 0) {
-        text = bytes_of(text.data + mark.size, text.size - mark.size);
-    }
+    (void)utf8_take_mark(&text);
     struct toml *t = mem_zalloc(sizeof *t);
     t->entries = mem_array(TOML_KEYS_MAX, sizeof *t->entries);
     t->keys = mem_array(TOML_KEYS_MAX, sizeof *t->keys);

@@ -4,9 +4,9 @@
  *
  * The first byte is the size of a piece. */
 #include "base/check.h"
+#include "proto/ingest/gunzip.h"
 #include "rpc/byte_queue.h"
 #include "rpc/http_body.h"
-#include "rpc/http_gunzip.h"
 #include "rpc/http_head.h"
 
 enum { BODY_SIZE_MAX = 10000 };
@@ -24,7 +24,7 @@ struct reader {
     struct byte_queue in;
     size_t line;
     struct http_body body; /* DONE: a head is next */
-    struct http_gunzip *gunzip;
+    struct gunzip *gunzip;
     struct buf unpacked;
     struct outcome o;
 };
@@ -76,7 +76,7 @@ static bool read_head(struct reader *r)
     r->line = 0;
     byte_queue_drop(&r->in, size);
     if (h.framing != HTTP_NO_BODY && http_pairs_find(&h.headers, "content-encoding") != NULL) {
-        r->gunzip = http_gunzip_open();
+        r->gunzip = gunzip_open();
     }
     http_head_deinit(&h);
     return true;
@@ -87,8 +87,7 @@ static bool read_body(struct reader *r)
     struct bytes piece;
     size_t used = http_body_take(&r->body, byte_queue_view(&r->in), &piece);
     add(&r->o, piece.data, piece.size);
-    if (r->gunzip != NULL &&
-        http_gunzip_take(r->gunzip, piece, BODY_SIZE_MAX, &r->unpacked) != ERR_OK) {
+    if (r->gunzip != NULL && gunzip_take(r->gunzip, piece, BODY_SIZE_MAX, &r->unpacked) != ERR_OK) {
         r->o.over = true;
     }
     CHECK(r->unpacked.size <= BODY_SIZE_MAX + 1);
@@ -98,7 +97,7 @@ static bool read_body(struct reader *r)
         r->o.over = true;
     }
     if (r->body.state == HTTP_BODY_DONE) {
-        http_gunzip_close(r->gunzip);
+        gunzip_close(r->gunzip);
         r->gunzip = NULL;
         buf_reset(&r->unpacked);
     }
@@ -115,7 +114,7 @@ static struct outcome run(const uint8_t *data, size_t size, size_t piece)
             more = r.body.state == HTTP_BODY_DONE ? read_head(&r) : read_body(&r);
         }
     }
-    http_gunzip_close(r.gunzip);
+    gunzip_close(r.gunzip);
     buf_deinit(&r.unpacked);
     byte_queue_deinit(&r.in);
     return r.o;

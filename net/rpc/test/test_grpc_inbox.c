@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "rpc/grpc_inbox.h"
 
-#include "rpc/test/gzip.h"
+#include "proto/test/gzip.h"
 #include "testkit/test.h"
 
 static void put_message(struct buf *b, const char *text)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "io/io.h"
+#include "proto/test/gzip.h"
 #include "rpc/http_server_parts.h"
 
-#include "rpc/test/gzip.h"
 #include "rpc/test/http_fixture.h"
 
 #define HOST "Host: a\r\n"

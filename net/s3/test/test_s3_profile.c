@@ -19,8 +19,9 @@ TEST(s3_profile, a_key_is_found_however_the_file_was_typed)
         EXPECT_STR(profile.values[S3_SECRET], "a/b+c=#d");
     }
     static const char wide[] = "\xff\xfe[\0p\0]\0\n\0r\0e\0g\0i\0o\0n\0=\0x\0";
-    EXPECT_OK(s3_profile_parse(bytes_of(wide, sizeof wide - 1), "p", &profile, NULL));
-    EXPECT_STR(profile.values[S3_REGION], "x");
+    struct err e;
+    EXPECT_ERR(s3_profile_parse(bytes_of(wide, sizeof wide - 1), "p", &profile, &e), ERR_INVALID);
+    EXPECT_CONTAINS(e.text, "probably utf-16: save it as UTF-8");
 }
 
 TEST(s3_profile, the_endpoint_for_s3_wins)

@@ -7,6 +7,7 @@
 
 #include "base/utf8.h"
 #include "sql/parser/grammar.h"
+#include "sql/types/sql_encoding.h"
 
 static void read_token(struct sql_parser *p, size_t offset)
 {
@@ -29,6 +30,7 @@ void sql_parser_init(struct sql_parser *p, struct sql_arena *a, struct bytes tex
     } else if (text.size > 0 && (!utf8_is_valid(text) || memchr(text.data, 0, text.size) != NULL)) {
         sql_fail(a->context, SQLSTATE_CHARACTER_NOT_IN_REPERTOIRE,
                  "invalid byte sequence for encoding \"UTF8\"");
+        sql_hint(a->context, SQL_ENCODING_HINT);
     }
     read_token(p, 0);
 }

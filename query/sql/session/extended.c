@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "sql/functions/sql_cast.h"
 #include "sql/session/session_state.h"
 #include "sql/session/sql_account.h"
@@ -118,6 +119,8 @@ static void read_value(struct sql_portal *portal, size_t index, struct sql_argum
         sql_binary_input(&portal->arena, type, argument.data, out);
     } else if (sql_check_encoding(&portal->context, argument.data)) {
         sql_input(&portal->arena, type, argument.data, out);
+    } else if (!utf8_is_valid(argument.data)) {
+        sql_hint(&portal->context, SQL_ENCODING_HINT);
     }
     if (type != wanted && !sql_failed(&portal->context)) {
         sql_cast(&portal->arena, type, wanted, out);

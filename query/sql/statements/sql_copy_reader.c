@@ -134,7 +134,8 @@ static enum outcome read_text(struct sql_copy_reader *r)
     bool checks = !r->is_ascii && !r->format.of_import && !is_valid_as_written(r);
     for (size_t i = 0; checks && i < r->field_count && i < r->width; i++) {
         if (!sql_check_encoding(r->context, r->fields[i].text)) {
-            sql_hint(r->context, "Give COPY the option ENCODING, or convert the data to UTF-8.");
+            sql_hint(r->context, "The data is probably in a code page such as WIN1252: give COPY "
+                                 "the option ENCODING. Convert UTF-16 to UTF-8 first.");
             return STOPPED;
         }
     }

@@ -51,9 +51,10 @@ static void open_chunks(struct chunks *k, struct exporter *e, const char *dir)
     k->special[0] = k->special['\n'] = k->special['\r'] = true;
     k->special[f->delimiter] = k->special[f->quote] = true;
     buf_reserve(&k->scratch, 1);
-    const char *charset = transfer_charset(e->options);
+    const char *charset = e->options->values[TRANSFER_CHARSET];
     struct err failure;
-    if (charset != NULL && csv_charset_open("UTF-8", charset, &k->charset, &failure) != ERR_OK) {
+    if (charset != NULL && !csv_charset_is_utf8(charset) &&
+        csv_charset_open("UTF-8", charset, &k->charset, &failure) != ERR_OK) {
         sql_fail_with(k->context, &failure);
     }
 }
@@ -70,12 +71,15 @@ bool export_put_data(struct exporter *e, struct bytes bytes)
 static void flush(struct chunks *k)
 {
     struct bytes text = buf_bytes(&k->text);
-    if (k->charset != NULL && !csv_charset_convert(k->charset, text, &text)) {
+    struct buf converted = {0};
+    if (k->charset != NULL && !csv_charset_convert(k->charset, &text, true, &converted)) {
         sql_fail(k->context, SQLSTATE_UNTRANSLATABLE_CHARACTER,
-                 "a text has a character that %s lacks", transfer_charset(k->exporter->options));
+                 "a text has a character that %s lacks",
+                 k->exporter->options->values[TRANSFER_CHARSET]);
         sql_hint(k->context, "UTF-8 and GB18030 have all characters.");
     }
-    export_put_data(k->exporter, text);
+    export_put_data(k->exporter, k->charset != NULL ? buf_bytes(&converted) : text);
+    buf_deinit(&converted);
     buf_reset(&k->text);
 }
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Reads meta.sql, and has its statements run before and after the rows. */
 #include "base/text/ascii.h"
-#include "csv/csv_decoder.h"
+#include "base/utf8.h"
 #include "csv/value_text.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
@@ -21,27 +21,17 @@ struct meta {
     struct sql_list create_tables;
 };
 
-/* Converts meta.sql to UTF-8. An editor may have added a byte order mark, or saved it as UTF-16. */
+/* Returns meta.sql as a string, without the byte order mark that an editor may have added. */
 static struct bytes decode(struct sql_arena *a, struct bytes file)
 {
-    struct csv_decoder *decoder = csv_decoder_open(CSV_COMPRESSION_NONE, CSV_ENCODING_AUTO);
-    struct buf text = {0};
-    struct bytes piece;
-    struct err e;
-    buf_reserve(&text, 1);
-    csv_decoder_feed(decoder, file);
-    csv_decoder_end(decoder);
-    enum err_code code = ERR_OK;
-    while ((code = csv_decoder_next(decoder, &piece, &e)) == ERR_OK && piece.size > 0) {
-        buf_put_bytes(&text, piece);
+    if (utf8_suspect_wide(file) != NULL || !utf8_is_valid(file)) {
+        sql_fail(a->context, SQLSTATE_CHARACTER_NOT_IN_REPERTOIRE,
+                 "%s is not UTF-8, but probably in UTF-16 or a code page", EXPORT_META_NAME);
+        sql_hint(a->context, "Save it as UTF-8. The option charset applies only to the data.");
+        file.size = 0;
     }
-    if (code != ERR_OK) {
-        sql_fail_with(a->context, &e);
-    }
-    struct bytes copy = bytes_of(sql_string(a, buf_bytes(&text)), text.size);
-    buf_deinit(&text);
-    csv_decoder_close(decoder);
-    return copy;
+    (void)utf8_take_mark(&file);
+    return bytes_of(sql_string(a, file), file.size);
 }
 
 /* Replaces the error position by a line number of meta.sql, because the client would apply a

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Stores the rows of one CSV file.
  *
- *   bytes ──► decoder ──► charset ──► reader ──► row writer ──► commit
+ *   bytes ──► decoder ──► reader ──► row writer ──► commit
  *                                                    └──► file of rejected rows
  *
  * The reader and the row writer have a context of their own. A data error in that context rejects
@@ -11,7 +11,6 @@
 
 #include "base/mem.h"
 #include "base/text/ascii.h"
-#include "csv/csv_charset.h"
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
 #include "proto/cluster_version.h"
@@ -51,7 +50,6 @@ struct import_file {
     struct sql_context context;
     struct sql_arena arena;
     struct csv_decoder *decoder;
-    struct csv_charset *charset; /* NULL: UTF-8 */
     struct sql_copy_reader reader;
     struct import_row row; /* the current row, from 'reader' or from the rows held in 'dates' */
     struct import_dates dates;
@@ -273,17 +271,12 @@ struct import_file *import_file_open(struct importer *im, struct import_table *t
     import_dates_init(&f->dates, &f->context);
     f->skip_count = transfer_number(&im->options, TRANSFER_SKIP, 0);
     f->awaits_header = true;
-    const char *charset = transfer_charset(&im->options);
-    /* Do not detect the encoding if it is known, because zero bytes near the start of a file would
-     * look like UTF-16. */
-    f->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, im->is_own_export || charset != NULL
-                                                            ? CSV_ENCODING_UTF8
-                                                            : CSV_ENCODING_AUTO);
-    struct sql_copy_format format;
-    struct err e;
-    if (charset != NULL && csv_charset_open(charset, "UTF-8", &f->charset, &e) != ERR_OK) {
-        sql_fail_with(&f->context, &e);
+    const char *charset = im->options.values[TRANSFER_CHARSET];
+    f->decoder = csv_decoder_open(CSV_COMPRESSION_AUTO, charset, "the option charset");
+    if (im->is_own_export) {
+        csv_decoder_allow_zeros(f->decoder);
     }
+    struct sql_copy_format format;
     if (!transfer_format(&f->context, &im->options, &format) ||
         !bind_targets(f, table->columns, table->keys) || !is_running(f)) {
         import_file_close(f);
@@ -556,21 +549,6 @@ static void read_rows(struct import_file *f)
     }
 }
 
-/* Parses a piece of decoded text. An empty 'text' marks the end of the file. */
-static void take_text(struct import_file *f, struct bytes text)
-{
-    bool last = text.size == 0;
-    if (f->charset != NULL) {
-        /* An invalid byte is caught later, and rejects only its row. */
-        (void)csv_charset_convert(f->charset, text, &text);
-    }
-    sql_copy_reader_feed(&f->reader, text);
-    if (last) {
-        sql_copy_reader_end(&f->reader);
-    }
-    read_rows(f);
-}
-
 static void decode(struct import_file *f)
 {
     struct bytes text;
@@ -581,7 +559,8 @@ static void decode(struct import_file *f)
         } else if (text.size == 0) {
             return;
         } else {
-            take_text(f, text);
+            sql_copy_reader_feed(&f->reader, text);
+            read_rows(f);
         }
     }
 }
@@ -643,7 +622,8 @@ void import_file_close(struct import_file *f)
         decode(f);
     }
     if (is_running(f)) {
-        take_text(f, bytes_str(""));
+        sql_copy_reader_end(&f->reader);
+        read_rows(f);
     }
     if (is_running(f)) {
         store_held_rows(f);
@@ -662,7 +642,6 @@ void import_file_close(struct import_file *f)
     if (f->reader.context != NULL) {
         sql_copy_reader_deinit(&f->reader);
     }
-    csv_charset_close(f->charset);
     csv_decoder_close(f->decoder);
     buf_deinit(&f->rejects);
     import_dates_deinit(&f->dates);

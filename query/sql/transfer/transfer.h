@@ -69,7 +69,6 @@ uint64_t transfer_number(const struct transfer_options *o, enum transfer_option 
 /* Builds the CSV format from the options. Fails if its special characters conflict. */
 bool transfer_format(struct sql_context *c, const struct transfer_options *o,
                      struct sql_copy_format *out);
-const char *transfer_charset(const struct transfer_options *o); /* NULL: UTF-8 */
 bool transfer_compresses(const struct transfer_options *o);
 
 /* --- transfer_files.c --- */

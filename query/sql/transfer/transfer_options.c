@@ -74,6 +74,7 @@ static void check_value(struct sql_context *c, size_t option, const char *value)
     const char *choices = definitions[option].choices;
     enum option_value kind = definitions[option].kind;
     uint64_t number = 0;
+    struct err e;
     if (strpbrk(value, "\r\n") != NULL) {
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "the value of an option must not contain a line end");
@@ -84,9 +85,8 @@ static void check_value(struct sql_context *c, size_t option, const char *value)
                  choices);
     } else if (kind == NUMBER && !value_text_uint64(bytes_str(value), &number)) {
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "%s must be a whole number, 0 or more", name);
-    } else if (kind == CHARSET && csv_charset_name(value) == NULL) {
-        sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
-                 "charset must be UTF-8, GBK, GB18030 or BIG5");
+    } else if (kind == CHARSET && csv_charset_check(value, &e) != ERR_OK) {
+        sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "charset: %s", e.text);
     } else if (kind == CODEC && strcasecmp(value, "zstd") != 0 && strcasecmp(value, "none") != 0) {
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "compression must be zstd or none");
     }
@@ -109,6 +109,13 @@ static const char *parse_value(struct sql_parser *p, size_t option)
     return value;
 }
 
+/* EXPORT converts piece by piece and into many files, so its encodings must keep no state. */
+static bool is_export_charset(const char *name)
+{
+    return name == NULL || csv_charset_is_utf8(name) || strcasecmp(name, "GBK") == 0 ||
+           strcasecmp(name, "GB18030") == 0 || strcasecmp(name, "BIG5") == 0;
+}
+
 void transfer_parse_options(struct sql_parser *p, enum transfer_direction direction,
                             struct transfer_options *out)
 {
@@ -127,6 +134,9 @@ void transfer_parse_options(struct sql_parser *p, enum transfer_direction direct
     } while (sql_accept(p, ","));
     if (transfer_has(out, TRANSFER_META_ONLY) && transfer_has(out, TRANSFER_DATA_ONLY)) {
         sql_fail(c, SQLSTATE_SYNTAX_ERROR, "cannot use meta_only and data_only at the same time");
+    } else if (direction != TRANSFER_IMPORT && !is_export_charset(out->values[TRANSFER_CHARSET])) {
+        sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
+                 "charset must be UTF-8, GBK, GB18030 or BIG5");
     } else if (transfer_has(out, TRANSFER_PRIVILEGES)) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "the option privileges is not supported");
         sql_hint(c, "A backup holds the users and their privileges.");
@@ -189,13 +199,6 @@ bool transfer_format(struct sql_context *c, const struct transfer_options *o,
                         "the null marker must not contain the delimiter or the enclosing quote");
     }
     return true;
-}
-
-const char *transfer_charset(const struct transfer_options *o)
-{
-    const char *name =
-        transfer_has(o, TRANSFER_CHARSET) ? csv_charset_name(o->values[TRANSFER_CHARSET]) : NULL;
-    return name != NULL && strcmp(name, "UTF-8") != 0 ? name : NULL;
 }
 
 bool transfer_compresses(const struct transfer_options *o)

@@ -8,12 +8,15 @@
 
 #include "sql/types/sql_type.h"
 
-#define SQL_ENCODING_NAMES "UTF8, LATIN1, WIN1252 and SQL_ASCII"
+#define SQL_ENCODING_NAMES "UTF8, LATIN1, WIN1250, WIN1251, WIN1252 and SQL_ASCII"
+#define SQL_ENCODING_HINT                                                                          \
+    "The text is probably in a code page such as WIN1252: name it in client_encoding."
 
 struct sql_encoding {
     const char *name;
-    int number;    /* PostgreSQL's number for the encoding */
-    bool converts; /* false: the bytes pass as they are, and must be UTF-8 */
+    int number;        /* PostgreSQL's number for the encoding */
+    bool converts;     /* false: the bytes pass as they are, and must be UTF-8 */
+    const char *alias; /* another name; iconv knows it if the encoding converts */
 };
 
 /* Looks up an encoding, ignoring case and punctuation, as in "utf_8". Returns NULL if it is not

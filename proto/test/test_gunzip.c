@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "rpc/http_gunzip.h"
+#include "proto/ingest/gunzip.h"
 
 #include "base/mem.h"
-#include "rpc/test/gzip.h"
+#include "proto/test/gzip.h"
 
 static struct buf zeros(size_t size)
 {
@@ -11,40 +11,40 @@ static struct buf zeros(size_t size)
     return b;
 }
 
-TEST(http_gunzip, packed_text_may_be_cut_anywhere)
+TEST(gunzip, packed_text_may_be_cut_anywhere)
 {
     struct buf packed = {0};
     gzip_put(&packed, bytes_str("cpu,host=a usage=1.5 "));
     gzip_put(&packed, bytes_str("1700000000000000000\n")); /* a second member */
     for (size_t cut = 0; cut <= packed.size; cut++) {
-        struct http_gunzip *z = http_gunzip_open();
+        struct gunzip *z = gunzip_open();
         struct buf out = {0};
-        EXPECT(!http_gunzip_is_whole(z));
-        EXPECT_OK(http_gunzip_take(z, bytes_of(packed.data, cut), 1000, &out));
-        EXPECT_OK(http_gunzip_take(z, bytes_of(packed.data + cut, packed.size - cut), 1000, &out));
-        EXPECT(http_gunzip_is_whole(z));
+        EXPECT(!gunzip_is_whole(z));
+        EXPECT_OK(gunzip_take(z, bytes_of(packed.data, cut), 1000, &out));
+        EXPECT_OK(gunzip_take(z, bytes_of(packed.data + cut, packed.size - cut), 1000, &out));
+        EXPECT(gunzip_is_whole(z));
         EXPECT_UINT(out.size, 41);
         EXPECT_MEM(out.data, "cpu,host=a usage=1.5 1700000000000000000\n", 41);
         buf_deinit(&out);
-        http_gunzip_close(z);
+        gunzip_close(z);
     }
     buf_deinit(&packed);
 }
 
-TEST(http_gunzip, output_at_the_limit_fits_and_a_byte_more_does_not)
+TEST(gunzip, output_at_the_limit_fits_and_a_byte_more_does_not)
 {
     enum { SIZE = 100 * 1000 };
     struct buf text = zeros(SIZE);
     struct buf packed = {0};
     gzip_put(&packed, buf_bytes(&text));
     for (size_t under = 0; under < 2; under++) {
-        struct http_gunzip *z = http_gunzip_open();
+        struct gunzip *z = gunzip_open();
         struct buf out = {0};
-        EXPECT_ERR(http_gunzip_take(z, buf_bytes(&packed), SIZE - under, &out),
+        EXPECT_ERR(gunzip_take(z, buf_bytes(&packed), SIZE - under, &out),
                    under == 0 ? ERR_OK : ERR_FULL);
-        EXPECT_INT(http_gunzip_is_whole(z), under == 0);
+        EXPECT_INT(gunzip_is_whole(z), under == 0);
         EXPECT(out.size <= SIZE);
-        http_gunzip_close(z);
+        gunzip_close(z);
         buf_deinit(&out);
     }
     buf_deinit(&packed);
@@ -52,35 +52,35 @@ TEST(http_gunzip, output_at_the_limit_fits_and_a_byte_more_does_not)
 }
 
 /* 16 MiB of zeros are 16 KiB packed: what must stay small is what we hold. */
-TEST(http_gunzip, small_body_can_not_fill_the_memory)
+TEST(gunzip, small_body_can_not_fill_the_memory)
 {
     struct buf text = zeros((size_t)16 * 1024 * 1024);
     struct buf packed = {0};
     gzip_put(&packed, buf_bytes(&text));
     buf_deinit(&text);
-    struct http_gunzip *z = http_gunzip_open();
+    struct gunzip *z = gunzip_open();
     struct buf out = {0};
-    EXPECT_ERR(http_gunzip_take(z, buf_bytes(&packed), 100000, &out), ERR_FULL);
+    EXPECT_ERR(gunzip_take(z, buf_bytes(&packed), 100000, &out), ERR_FULL);
     EXPECT(out.capacity < 300000);
-    http_gunzip_close(z);
+    gunzip_close(z);
     buf_deinit(&out);
     buf_deinit(&packed);
 }
 
-TEST(http_gunzip, every_damaged_byte_is_noticed_or_harmless)
+TEST(gunzip, every_damaged_byte_is_noticed_or_harmless)
 {
     struct buf packed = {0};
     struct bytes text = bytes_str("abcabcabcabcabcabcabc");
     gzip_put(&packed, text);
     for (size_t i = 0; i < packed.size; i++) {
-        struct http_gunzip *z = http_gunzip_open();
+        struct gunzip *z = gunzip_open();
         struct buf out = {0};
         packed.data[i] ^= 0x20;
-        enum err_code code = http_gunzip_take(z, buf_bytes(&packed), 1000, &out);
-        bool whole = code == ERR_OK && http_gunzip_is_whole(z);
+        enum err_code code = gunzip_take(z, buf_bytes(&packed), 1000, &out);
+        bool whole = code == ERR_OK && gunzip_is_whole(z);
         EXPECT(!whole || bytes_equal(buf_bytes(&out), text)); /* the header's time and system */
         packed.data[i] ^= 0x20;
-        http_gunzip_close(z);
+        gunzip_close(z);
         buf_deinit(&out);
     }
     buf_deinit(&packed);

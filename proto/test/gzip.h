@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Packs what tests send. */
-#ifndef TIDEMARK_RPC_TEST_GZIP_H
-#define TIDEMARK_RPC_TEST_GZIP_H
+#ifndef TIDEMARK_PROTO_TEST_GZIP_H
+#define TIDEMARK_PROTO_TEST_GZIP_H
 
 #define ZLIB_CONST
 #include <zlib.h>
