@@ -9,6 +9,7 @@
 
 #include "base/secret.h"
 #include "base/text/json_text.h"
+#include "base/text/quote.h"
 #include "cli/command/setup_commands.h"
 #include "io/io_posix.h"
 #include "rpc/tls_context.h"
@@ -135,11 +136,9 @@ static enum err_code make_plan(const struct flag_set *given, struct plan *p, str
         }
     }
     /* Hexadecimal digits need no escapes in a URL or a shell. */
-    for (size_t i = 0; i < PASSWORD_RANDOM_SIZE; i++) {
-        uint8_t byte = 0;
-        secret_random(&byte, 1);
-        buf_printf(&p->password, "%02x", byte);
-    }
+    uint8_t random[PASSWORD_RANDOM_SIZE];
+    secret_random(random, sizeof random);
+    quote_put_hex(&p->password, "", bytes_of(random, sizeof random));
     buf_put_u8(&p->password, '\n');
     if (tls_issue_ca(CA_DAYS, &p->ca, e) != ERR_OK) {
         return e->code;

@@ -11,6 +11,7 @@
 
 #include "base/mem.h"
 #include "base/text/json_writer.h"
+#include "base/text/quote.h"
 #include "base/text/utc_text.h"
 #include "base/utf8.h"
 #include "cli/mqtt/mqtt_limits.h"
@@ -67,10 +68,7 @@ static void print_line(const struct mqtt_rejects *r, const struct mqtt_reject *r
         json_text(&j, kept);
     } else {
         json_key(&j, "payload_hex");
-        buf_put_u8(json_value(&j), '"');
-        for (size_t i = 0; i < kept.size; i++) {
-            buf_printf(out, "%02x", kept.data[i]);
-        }
+        quote_put_hex(json_value(&j), "\"", kept);
         buf_put_u8(out, '"');
     }
     json_end(&j);

@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/check.h"
+#include "base/text/quote.h"
 #include "base/utf8.h"
 
 enum { TIMEOUT_DIGITS_MAX = 8, TIMEOUT_VALUE_MAX = 99999999, ESCAPE_SIZE = 3 };
@@ -83,13 +84,6 @@ bool grpc_status_parse(struct bytes text, enum grpc_status *status)
     return true;
 }
 
-static void put_escaped(struct buf *out, struct bytes character)
-{
-    for (size_t i = 0; i < character.size; i++) {
-        buf_printf(out, "%%%02X", character.data[i]);
-    }
-}
-
 void grpc_message_encode(struct buf *out, const char *message, size_t size_max)
 {
     struct bytes rest = bytes_str(message);
@@ -107,7 +101,7 @@ void grpc_message_encode(struct buf *out, const char *message, size_t size_max)
             buf_put_u8(out, first);
             count = 1;
         } else {
-            put_escaped(out, bytes_of(rest.data, count));
+            quote_put_percent(out, bytes_of(rest.data, count), "");
         }
         rest = bytes_of(rest.data + count, rest.size - count);
     }

@@ -6,6 +6,7 @@
 
 #include "base/secret.h"
 #include "base/text/ascii.h"
+#include "base/text/quote.h"
 #include "base/text/utc_text.h"
 
 #define ALGORITHM "AWS4-HMAC-SHA256"
@@ -14,14 +15,7 @@ enum { HEX_SIZE = (2 * SECRET_HASH_SIZE) + 1, DATE_SIZE = 8, NAMES_SIZE = 128 };
 
 void s3_signer_escape(struct bytes text, bool is_path, struct buf *out)
 {
-    for (size_t i = 0; i < text.size; i++) {
-        uint8_t c = text.data[i];
-        if (ascii_is_alnum(c) || (c != 0 && strchr(is_path ? "-._~/" : "-._~", c) != NULL)) {
-            buf_put_u8(out, c);
-        } else {
-            buf_printf(out, "%%%02X", c);
-        }
-    }
+    quote_put_percent(out, text, is_path ? "-._~/" : "-._~");
 }
 
 static const char *print_hex(struct secret_hash hash, char dst[HEX_SIZE])

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "base/text/quote.h"
 #include "io/secret_file.h"
 #include "node/access/user_report.h"
 
@@ -47,9 +48,7 @@ static enum err_code generate(struct io *io, const char *path, struct err *e)
     struct buf line = {0};
     secret_random(random, sizeof random);
     /* Hexadecimal digits need no escapes in a URL or a shell. */
-    for (size_t i = 0; i < sizeof random; i++) {
-        buf_printf(&line, "%02x", random[i]);
-    }
+    quote_put_hex(&line, "", bytes_of(random, sizeof random));
     buf_put_u8(&line, '\n');
     enum err_code code =
         io_replace_file(io, dir, slash != NULL ? slash + 1 : path, buf_bytes(&line), e);

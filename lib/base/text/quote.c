@@ -2,6 +2,8 @@
 /* Escapes quotes, and encodes and decodes hexadecimal. */
 #include "base/text/quote.h"
 
+#include "base/text/ascii.h"
+
 void quote_put(struct buf *out, struct bytes text, uint8_t quote, uint8_t escape)
 {
     buf_reserve(out, (2 * text.size) + 2);
@@ -22,6 +24,14 @@ void quote_put_logged(struct buf *out, struct bytes text)
     for (size_t i = 0; i < text.size; i++) {
         uint8_t c = text.data[i] == '"' ? (uint8_t)'`' : text.data[i];
         buf_put_u8(out, c < ' ' ? (uint8_t)' ' : c);
+    }
+}
+
+void quote_put_percent(struct buf *out, struct bytes text, const char *kept)
+{
+    for (size_t i = 0; i < text.size; i++) {
+        uint8_t c = text.data[i];
+        buf_printf(out, ascii_is_alnum(c) || bytes_has(bytes_str(kept), c) ? "%c" : "%%%02X", c);
     }
 }
 

@@ -14,6 +14,9 @@ void quote_put(struct buf *out, struct bytes text, uint8_t quote, uint8_t escape
  * A double quote becomes a backquote, and a control character a space. */
 void quote_put_logged(struct buf *out, struct bytes text);
 
+/* Percent-encodes all bytes except ASCII letters, digits and those in 'kept'. */
+void quote_put_percent(struct buf *out, struct bytes text, const char *kept);
+
 /* The prefix, and then two lower-case digits for each byte. */
 void quote_put_hex(struct buf *out, const char *prefix, struct bytes data);
 /* Decodes \x followed by pairs of hex digits. Returns false for other text, possibly after

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <utf8proc.h>
 
 #include "base/check.h"
 #include "base/mem.h"
@@ -163,25 +164,6 @@ static void put_char(struct toml *t, uint8_t c)
     t->strings[t->string_size++] = (char)c;
 }
 
-static void put_code(struct toml *t, uint32_t code)
-{
-    if (code < 0x80) {
-        put_char(t, (uint8_t)code);
-    } else if (code < 0x800) {
-        put_char(t, (uint8_t)(0xc0 | code >> 6));
-        put_char(t, (uint8_t)(0x80 | (code & 0x3f)));
-    } else if (code < 0x10000) {
-        put_char(t, (uint8_t)(0xe0 | code >> 12));
-        put_char(t, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-        put_char(t, (uint8_t)(0x80 | (code & 0x3f)));
-    } else {
-        put_char(t, (uint8_t)(0xf0 | code >> 18));
-        put_char(t, (uint8_t)(0x80 | (code >> 12 & 0x3f)));
-        put_char(t, (uint8_t)(0x80 | (code >> 6 & 0x3f)));
-        put_char(t, (uint8_t)(0x80 | (code & 0x3f)));
-    }
-}
-
 static enum err_code take_unicode(struct parser *p, size_t digits)
 {
     size_t start = p->at;
@@ -197,7 +179,11 @@ static enum err_code take_unicode(struct parser *p, size_t digits)
     if (code == 0 || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) {
         return fail_at(p, start, "the character U+%04" PRIX32 " is not allowed here", code);
     }
-    put_code(p->out, code);
+    uint8_t encoded[4];
+    utf8proc_ssize_t size = utf8proc_encode_char((int32_t)code, encoded);
+    for (utf8proc_ssize_t i = 0; i < size; i++) {
+        put_char(p->out, encoded[i]);
+    }
     return ERR_OK;
 }
 

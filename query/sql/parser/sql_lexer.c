@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <utf8proc.h>
 
 #include "base/text/ascii.h"
 #include "base/text/quote.h"
@@ -267,15 +268,8 @@ static uint32_t read_digits(struct lexer *l, int base, size_t count_max, size_t 
 
 static void put_code_point(struct buf *out, uint32_t code)
 {
-    if (code < 0x80) {
-        buf_put_u8(out, (uint8_t)code);
-        return;
-    }
-    unsigned more = 1U + (code >= 0x800 ? 1U : 0U) + (code >= 0x10000 ? 1U : 0U);
-    buf_put_u8(out, (uint8_t)(0xff80U >> more | code >> (6 * more)));
-    while (more-- > 0) {
-        buf_put_u8(out, (uint8_t)(0x80 | (code >> (6 * more) & 0x3f)));
-    }
+    uint8_t encoded[4];
+    buf_put(out, encoded, (size_t)utf8proc_encode_char((int32_t)code, encoded));
 }
 
 /* Reads the 4 hex digits after \u, or the 8 after \U. */

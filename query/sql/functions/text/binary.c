@@ -3,6 +3,7 @@
 #include <inttypes.h>
 
 #include "base/openssl.h"
+#include "base/secret.h"
 #include "base/text/ascii.h"
 #include "base/text/quote.h"
 #include "sql/functions/sql_function.h"
@@ -13,9 +14,6 @@
 
 enum { BASE64_LINE_BYTES = 57 };
 
-static const char base64_digits[] =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
 static void put_hex(struct bytes data, struct buf *out)
 {
     quote_put_hex(out, "", data);
@@ -23,17 +21,10 @@ static void put_hex(struct bytes data, struct buf *out)
 
 static void put_base64(struct bytes data, struct buf *out)
 {
-    for (size_t at = 0; at < data.size; at += 3) {
-        size_t count = data.size - at < 3 ? data.size - at : 3;
-        uint32_t bits = 0;
-        for (size_t i = 0; i < count; i++) {
-            bits |= (uint32_t)data.data[at + i] << (16 - (8 * i));
-        }
-        for (size_t i = 0; i < 4; i++) {
-            buf_put_u8(out,
-                       (uint8_t)(i <= count ? base64_digits[bits >> (18 - (6 * i)) & 63] : '='));
-        }
-        buf_put(out, "\n", (at + count) % BASE64_LINE_BYTES == 0 ? 1 : 0);
+    for (struct cursor in = cursor_of(data); in.size > 0;) {
+        bool is_full = in.size >= BASE64_LINE_BYTES;
+        secret_put_base64(out, cursor_take(&in, is_full ? BASE64_LINE_BYTES : in.size));
+        buf_put(out, "\n", is_full ? 1 : 0);
     }
 }
 
@@ -77,26 +68,13 @@ static bool encode(struct sql_call *call)
 
 static bool read_base64(struct bytes text, struct buf *out)
 {
-    uint32_t bits = 0;
-    size_t count = 0;
-    size_t padding = 0;
+    struct buf digits = {0};
     for (size_t at = 0; at < text.size; at++) {
-        uint8_t c = text.data[at];
-        const char *digit = memchr(base64_digits, c, sizeof base64_digits - 1);
-        if (ascii_is_space(c)) {
-            continue;
-        }
-        if (c == '=' ? count < 2 : digit == NULL || padding > 0) {
-            return false;
-        }
-        padding += c == '=' ? 1 : 0;
-        bits = bits << 6 | (digit != NULL ? (uint32_t)(digit - base64_digits) : 0);
-        count = (count + 1) % 4;
-        for (size_t i = 0; count == 0 && i + padding < 3; i++) {
-            buf_put_u8(out, (uint8_t)(bits >> (16 - (8 * i))));
-        }
+        buf_put(&digits, text.data + at, ascii_is_space(text.data[at]) ? 0 : 1);
     }
-    return count == 0;
+    bool is_valid = secret_read_base64(buf_bytes(&digits), out);
+    buf_deinit(&digits);
+    return is_valid;
 }
 
 /* Implements decode(). The encodings hex and escape are the two text forms of bytea, so its input
