@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* CRC-32C (Castagnoli polynomial, reflected; RFC 3720 B.4). Uses the processor's CRC instruction
- * if available, and lookup tables otherwise. */
+/* CRC-32C (Castagnoli polynomial, reflected; RFC 3720 B.4). */
 #ifndef TIDEMARK_BASE_CRC32C_H
 #define TIDEMARK_BASE_CRC32C_H
 
@@ -13,7 +12,5 @@
  * crc32c(crc32c(0, "a", 1), "b", 1). */
 uint32_t crc32c(uint32_t crc, const void *data, size_t size);
 uint32_t crc32c_bytes(struct bytes b);
-/* The table-driven implementation. Tests compare it with the hardware one. */
-uint32_t crc32c_portable(uint32_t crc, const void *data, size_t size);
 
 #endif
