@@ -16,7 +16,7 @@ RUN export DEBIAN_FRONTEND=noninteractive \
     && apt-get -qq -o Acquire::Retries=3 update \
     && apt-get -qq -y -o Acquire::Retries=3 -o Dpkg::Use-Pty=0 --no-install-recommends install \
         liblz4-1 libnghttp2-14 libprotobuf-c1 libuv1 libxxhash0 libzstd1 tzdata zlib1g \
-        libisal2 \
+        libisal2 libsnappy1v5 \
         libidn12 libmosquitto1 libpcre2-8-0 '?name(^libssl3[t64]*$)' '?name(^libutf8proc[0-9]+$)' \
         ca-certificates libexpat1 libyaml-0-2 '?name(^libcurl4[t64]*$)' >/dev/null \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/log/* \

@@ -1,14 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The content encodings of Prometheus's protocols: Snappy's block format, and zstd.
- *
- *   block:    size varint, unpacked | element ...
- *   element:  tag u8, whose bits 0-1 are the kind:
- *     0  literal  bits 2-7 are its size less 1, or 60 to 63 if that follows in 1 to 4 bytes
- *     1  copy     bits 2-4 are its size less 4; bits 5-7 and the next byte are the distance
- *     2  copy     bits 2-7 are its size less 1; the distance follows as u16
- *     3  copy     the same with u32
- *
- * Any thread. */
+/* The content encodings of Prometheus's protocols: Snappy's block format, and zstd. Any thread. */
 #ifndef TIDEMARK_PROTO_INGEST_BODY_ENCODING_H
 #define TIDEMARK_PROTO_INGEST_BODY_ENCODING_H
 

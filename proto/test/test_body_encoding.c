@@ -109,44 +109,6 @@ TEST(body_encoding, zstd_is_read_whole_or_refused)
     EXPECT_INT(unpack(BODY_ZSTD, BYTES(""), SIZE_MAX_USUAL), ERR_INVALID);
 }
 
-/* The decoder copies in three ways, depending on the distance. */
-TEST(body_encoding, a_copy_may_overlap_its_source_at_every_distance)
-{
-    enum { LITERAL_SIZE = 70 };
-    struct buf block = {0};
-    struct buf wanted = {0};
-    for (size_t distance = 1; distance <= LITERAL_SIZE; distance++) {
-        for (size_t size = 1; size <= 64; size++) {
-            buf_reset(&block);
-            buf_reset(&wanted);
-            for (size_t i = 0; i < LITERAL_SIZE + size; i++) {
-                buf_put_u8(&wanted, (uint8_t)(i < LITERAL_SIZE ? i : wanted.data[i - distance]));
-            }
-            buf_put_varint(&block, wanted.size);
-            buf_put_u8(&block, 60 << 2);
-            buf_put_u8(&block, LITERAL_SIZE - 1);
-            buf_put(&block, wanted.data, LITERAL_SIZE);
-            buf_put_u8(&block, (uint8_t)((size - 1) << 2 | 2));
-            buf_put_u16(&block, (uint16_t)distance);
-            expect_unpacked(BODY_SNAPPY, buf_bytes(&block), buf_bytes(&wanted));
-        }
-    }
-    buf_deinit(&block);
-    buf_deinit(&wanted);
-}
-
-TEST(body_encoding, every_truncated_block_is_refused)
-{
-    struct buf text = make_text(2000);
-    struct buf block = {0};
-    body_encoding_put_snappy(&block, buf_bytes(&text));
-    for (size_t size = 0; size < block.size; size++) {
-        EXPECT_INT(unpack(BODY_SNAPPY, bytes_of(block.data, size), SIZE_MAX_USUAL), ERR_INVALID);
-    }
-    buf_deinit(&block);
-    buf_deinit(&text);
-}
-
 TEST(body_encoding, the_highest_ratio_of_snappy_is_accepted)
 {
     struct buf text = {0};

@@ -78,5 +78,5 @@ function(tidemark_proto_component)
     target_include_directories(tidemark_proto_generated SYSTEM PUBLIC
         "${TIDEMARK_GENERATED}" "${TIDEMARK_GENERATED_PROTO}")
     target_link_libraries(tidemark_proto_generated PUBLIC protobuf-c)
-    tidemark_component(NAME proto DEPS base LIBS tidemark_proto_generated lz4 zstd z)
+    tidemark_component(NAME proto DEPS base LIBS tidemark_proto_generated lz4 snappy zstd z)
 endfunction()
