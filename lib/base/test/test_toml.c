@@ -213,7 +213,7 @@ TEST(toml, refuses_bytes_that_are_not_utf8)
     for (size_t i = 0; i < sizeof bad / sizeof bad[0]; i++) {
         char text[32];
         (void)snprintf(text, sizeof text, "\ns = '%s'", bad[i]);
-        expect_refused(text, "line 2, column 6: invalid UTF-8");
+        expect_refused(text, "line 2, column 6: invalid UTF-8; save the file as UTF-8");
     }
 }
 

@@ -142,7 +142,7 @@ TEST(sql_transfer, bad_rows_go_to_a_file_and_leave_no_trace_in_others)
     EXPECT_CONTAINS(rejects, "\nc,\"too\nlong\",2," TIME_1 "\n# a.csv, line 6");
     EXPECT_CONTAINS(rejects, "line 10: the row has 2 fields for 4 columns\nc,1\n");
     f.session.node.now_ns += 1000;
-    EXPECT_RUN(c, "IMPORT INTO t CSV DATA (" URL("in") ") WITH rejected_rows = 1, charset = latin1",
+    EXPECT_RUN(c, "IMPORT INTO t CSV DATA (" URL("in") ") WITH rejected_rows = 1, charset = utf8",
                "WARNING 01000\nERROR 22001");
     EXPECT_STR(c->where, "IMPORT a.csv, line 4; rows stored: 1");
     transfer_fixture_close(&f);
