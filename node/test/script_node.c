@@ -39,6 +39,7 @@
 
 enum {
     CONNECTIONS_MAX = 32,
+    FIELD_COUNT = 4, /* of a request */
     STEP_MS = 5,
     PATIENCE_MS = 100, /* a statement that pauses for longer may be waiting for a refresh */
     WAIT_MS_MAX = 60 * 1000,
@@ -513,25 +514,34 @@ static void open_node(const char *folder, uint64_t seed)
     sql_gateway_start(&node.gateway, node.solo.member);
 }
 
-static bool read_request(char *fields[4], size_t capacities[4])
+/* False: the input has ended. */
+static bool read_request(struct buf *request, char *fields[FIELD_COUNT])
 {
-    bool ok = true;
-    for (size_t i = 0; i < 4 && ok; i++) {
-        ok = getdelim(&fields[i], &capacities[i], 0, stdin) > 0;
+    buf_reset(request);
+    for (size_t count = 0; count < FIELD_COUNT;) {
+        int byte = getchar();
+        if (byte == EOF) {
+            return false;
+        }
+        buf_put_u8(request, (uint8_t)byte);
+        count += byte == 0 ? 1 : 0;
     }
-    return ok;
+    for (size_t i = 0; i < FIELD_COUNT; i++) {
+        fields[i] = i == 0 ? (char *)request->data : strchr(fields[i - 1], 0) + 1;
+    }
+    return true;
 }
 
 int main(int argc, char **argv)
 {
-    static char *fields[4];
-    size_t capacities[4] = {0};
+    char *fields[FIELD_COUNT];
+    struct buf request = {0};
     struct buf out = {0};
     CHECK(argc == 3);
     promql_register_sql_function();
     alerting_register_sql();
     open_node(argv[1], strtoull(argv[2], NULL, 10));
-    while (read_request(fields, capacities)) {
+    while (read_request(&request, fields)) {
         buf_reset(&out);
         serve(fields[0], strtoul(fields[1], NULL, 10), &fields[2], &out);
         (void)printf("%zu\n", out.size);
@@ -547,6 +557,7 @@ int main(int argc, char **argv)
     sql_activities_close(node.activities);
     sql_row_ids_close(node.row_ids);
     solo_close(&node.solo);
+    buf_deinit(&request);
     buf_deinit(&out);
     return 0;
 }

@@ -115,6 +115,7 @@ class Player:
         self.values: dict[str, str] = {}
         self.saved: dict[str, list[str]] = {}
         self.macros: dict[str, tuple[list[str], list[Line]]] = {}
+        self.counts_reports = False
         self.connected = {"main": True}
         self.blocked: dict[str, list[tuple[Line, str]]] = {}
         self.trail: list[tuple[Line, str]] = []  # the running step, after the calls that led to it
@@ -204,7 +205,8 @@ class Player:
             self.connected = {"main": True}
         if text in ("\\refresh", "\\expire", "\\backup", "\\replace"):
             return self.server.control(text[1:], "")
-        if text == "\\only tidemark":
+        if text in ("\\only tidemark", "\\count reports"):
+            self.counts_reports |= text == "\\count reports"
             return Outcome()
         if text.startswith("\\") or not text:
             raise Mismatch("this is neither a statement nor a known command")
@@ -235,12 +237,16 @@ class Player:
                            "the statement does not block: " + " ==> ".join(answer_of(outcome)))
         if not all(re.match(r"[0-9A-Z]{5}( |$)", text) for text in wanted.get("ERROR", [])):
             raise Mismatch("ERROR needs a SQLSTATE")
+        counts = self.counts_reports and bool(wanted.keys() - {"MAY WARN"})
         if "ERROR" not in wanted:
             wanted["NO ERROR"] = [""]
         if not wanted.keys() & {"ERROR", "WARNING", "NO WARNING", "MAY WARN", "SAVE", "SAME"}:
             wanted["NO WARNING"] = [""]
         for severity in "ERROR", "WARNING", "NOTICE":
-            self.values |= check_texts(severity, reports_of(outcome, severity), wanted)
+            reports = reports_of(outcome, severity)
+            self.values |= check_texts(severity, reports, wanted)
+            if counts and len(reports) != len(wanted.get(severity, [])):
+                compare(f"number of {severity}", wanted.get(severity, []), reports)
         rows, wanted_rows = rows_of(outcome), wanted.get("row", [])
         if "UNORDERED" in wanted:
             rows, wanted_rows = sorted(rows), sorted(wanted_rows)
