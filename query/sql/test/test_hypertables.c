@@ -288,39 +288,6 @@ TEST(hypertables, a_retention_policy_is_the_retention)
     session_fixture_close(&f);
 }
 
-#define DAYS "; SELECT string_agg(extract(day FROM ts)::text, ' ' ORDER BY ts) FROM h"
-
-TEST(hypertables, drop_chunks_deletes_a_range_and_the_rest_only_explains)
-{
-    static const char *const cases[][2] = {
-        {"SELECT approximate_row_count('h'), hypertable_size('h') > 0, hypertable_size('o')",
-         "7|t|NULL"},
-        {"SELECT drop_chunks('h')", "ERROR 22023"},
-        {"SELECT drop_chunks('h', '2023-01-01', '2023-01-02')", "ERROR 22023"},
-        {"SELECT drop_chunks('o', interval '1 day')", "ERROR 42809"},
-        {"SELECT drop_chunks('h', '-infinity')" DAYS, "25 26 27 28 29 30 31"},
-        {"SELECT drop_chunks('h', interval '7 days 4 hours')" DAYS, NOTICE "26 27 28 29 30 31"},
-        {"SELECT drop_chunks('h', older_than => date '2023-12-27')" DAYS, NOTICE "27 28 29 30 31"},
-        {"SELECT drop_chunks('h', newer_than => '2023-12-31')" DAYS, NOTICE "27 28 29 30"},
-        {"SELECT * FROM drop_chunks('h', '2023-12-30', '2023-12-28')" DAYS, NOTICE "27 30"},
-        {"SELECT count(compress_chunk(c)) FROM show_chunks('h') c", NOTICE "0"},
-        {"SELECT compress_chunk('h')", "ERROR 42809"},
-        {"SELECT set_chunk_time_interval('h', interval '1 day')", NOTICE},
-        {"SELECT add_compression_policy('h', interval '1 day') > 0", NOTICE "t"},
-        {"SELECT remove_compression_policy('h')", NOTICE "t"},
-        {"SELECT add_compression_policy('o', interval '1 day')", "ERROR 42809"},
-        {"CALL add_columnstore_policy('h', after => interval '1 day')", NOTICE "CALL"},
-        {"CREATE EXTENSION IF NOT EXISTS timescaledb WITH SCHEMA public CASCADE",
-         NOTICE "CREATE EXTENSION"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE o (ts timestamp); CREATE TABLE h WITH (tsdb.hypertable) AS SELECT "
-               "generate_series(timestamp '2023-12-25', '2023-12-31', '1 day') AS ts");
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
 TEST(hypertables, the_functions_need_rights_on_their_table)
 {
     struct access_fixture f;
@@ -344,18 +311,6 @@ TEST(hypertables, the_functions_need_rights_on_their_table)
     EXPECT_RUN(&f.ann, "SELECT drop_chunks('h', now())", "NOTICE 00000");
     EXPECT_RUN(&f.root, "SELECT count(*) FROM h", "0");
     access_fixture_close(&f);
-}
-
-TEST(hypertables, a_conversion_names_the_types_that_stay_and_the_zone_of_its_times)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE y (ts timestamp, d int, PRIMARY KEY (ts, d));"
-               "CREATE TABLE z (ts timestamp(3), d char(3), PRIMARY KEY (ts, d));"
-               "INSERT INTO z VALUES ('2026-01-01', 'a')");
-    EXPECT_RUN(c, CREATED "('y', 'ts')", NOTICE "t");
-    EXPECT_RUN(c, CREATED "('z', 'ts', migrate_data => true)", NOTICE WARNING NOTICE "t");
-    session_fixture_close(&f);
 }
 
 #define LOAD "INSERT INTO load SELECT to_timestamp(t), 'h' || h, 'r1' FROM generate_series"

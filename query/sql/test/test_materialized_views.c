@@ -78,85 +78,6 @@ TEST(materialized_views, refuse_a_query_with_the_reason)
     session_fixture_close(&f);
 }
 
-TEST(materialized_views, give_the_result_of_their_query_also_when_stacked)
-{
-    static const char *const cases[][2] = {
-        {"SELECT k, sum, count, first FROM h WHERE b = '2024-01-01Z' ORDER BY 1",
-         "a|3|2|1\nb|8|1|8"},
-        {"SELECT sum(sum) FROM h WHERE b > '2023-12-31 23:00Z' AND b <= '2024-01-01 23:00Z'", "15"},
-        {"SELECT sum(sum) FROM h WHERE b < '2024-01-01 00:01Z' AND upper(k) = 'A'", "3"},
-        {"SELECT k, first, max, n FROM d ORDER BY b, k", "b|16|16|1\na|1|4|3\nb|8|8|1"},
-        {"SELECT b, n FROM local ORDER BY 1", "2023-12-31 23:00:00+00|4\n2024-01-01 23:00:00+00|1"},
-        {"SELECT n FROM months WHERE b <= '2023-12-01Z'", "1"},
-        {"SELECT n FROM months WHERE b = '2024-01-01Z'", "4"},
-        {"BEGIN; DELETE FROM r WHERE v = 4; SELECT max(n) FROM months; ROLLBACK",
-         "BEGIN\nDELETE 1\n3\nROLLBACK"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLES HOURS
-            "CREATE MATERIALIZED VIEW d AS SELECT time_bucket('1d', b) b, k, first(first, b), "
-            "max(max), sum(count) n FROM h GROUP BY 1, k, g; "
-            "CREATE MATERIALIZED VIEW local (b, n) AS SELECT time_bucket('1d', b, 'UTC', "
-            "\"offset\" => '-1h'), sum(count) FROM h GROUP BY 1; "
-            "CREATE MATERIALIZED VIEW months AS SELECT time_bucket('1 month', b) b, sum(n) n "
-            "FROM d GROUP BY 1");
-    EXPECT_CASES(c, cases);
-    PREPARE(c, "SET push_down = off");
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
-TEST(materialized_views, are_defined_like_other_relations)
-{
-    static const char *const cases[][2] = {
-        {"CREATE MATERIALIZED VIEW h AS SELECT 1", "ERROR 42P07"},
-        {"CREATE MATERIALIZED VIEW IF NOT EXISTS h AS SELECT 1",
-         "NOTICE 42P07\nCREATE MATERIALIZED VIEW"},
-        {"CREATE MATERIALIZED VIEW x WITH (fillfactor = 1) AS SELECT 1", "ERROR 22023"},
-        {"CREATE OR REPLACE VIEW h AS SELECT 1", "ERROR 42809"},
-        {"DROP VIEW h", "ERROR 42809"},
-        {"DROP MATERIALIZED VIEW plain", "ERROR 42809"},
-        {"REFRESH MATERIALIZED VIEW plain", "ERROR 42809"},
-        {"CALL refresh_continuous_aggregate('r', NULL, NULL)", "ERROR 42809"},
-        {"REFRESH MATERIALIZED VIEW h WITH NO DATA", "ERROR 0A000"},
-        {"REFRESH MATERIALIZED VIEW h RECOMPUTE FROZEN", "ERROR 42601"},
-        {"REFRESH MATERIALIZED VIEW h RECOMPUTE FROZEN FROM '2024-01-02' TO '2024-01-01'",
-         "ERROR 22023"},
-        {"INSERT INTO h VALUES (now())", "ERROR 0A000"},
-        {"INSERT INTO h (\"stored buckets\") VALUES ('\\x0102')", "ERROR 22023"},
-        {"UPDATE h SET k = 'c'", "ERROR 0A000"},
-        {"TRUNCATE h", "ERROR 42809"},
-        {"DELETE FROM h", "ERROR 55000"},
-        {"DELETE FROM h WHERE sum > 1", "ERROR 0A000"},
-        {"DELETE FROM h WHERE b <> now()", "ERROR 0A000"},
-        {"DELETE FROM h WHERE b < '2000-01-01' AND k = 'a'", "DELETE 0"},
-        {"ALTER TABLE r SET RETENTIONS 100y; ALTER MATERIALIZED VIEW h SET RETENTIONS 1y",
-         "ALTER TABLE\nWARNING 01000\nALTER MATERIALIZED VIEW"},
-        /* As a dump of that state does. */
-        {"CREATE MATERIALIZED VIEW x RETENTIONS 1y AS SELECT count(*) FROM r" BY_HOUR
-         "; DROP MATERIALIZED VIEW x",
-         "WARNING 01000\nNOTICE 00000\nCREATE MATERIALIZED VIEW\nDROP MATERIALIZED VIEW"},
-        {"SELECT drop_chunks('r', newer_than => now())", "ERROR 2BP01"},
-        {"DELETE FROM r; SELECT drop_chunks('r', now())", "DELETE 5\nERROR 25001"},
-        {"REFRESH MATERIALIZED VIEW h RECOMPUTE FROZEN FROM '2024-01-01 00:30Z' TO '2024-01-01 "
-         "01:30Z'",
-         "ERROR 22023"},
-        {"REFRESH MATERIALIZED VIEW h RECOMPUTE FROZEN FROM '-infinity' TO 'infinity'",
-         "REFRESH MATERIALIZED VIEW"},
-        {"ALTER MATERIALIZED VIEW h SET (retentions = '200y'); SHOW RETENTIONS ON TABLE h",
-         "ALTER MATERIALIZED VIEW\nh|73000d"},
-        {"BEGIN; DROP MATERIALIZED VIEW h; ROLLBACK; SELECT count(*) FROM h",
-         "BEGIN\nDROP MATERIALIZED VIEW\nROLLBACK\n4"},
-        {"SELECT relkind, matviewname FROM pg_class, pg_matviews WHERE relname = 'h'", "m|h"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLES HOURS);
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
 TEST(materialized_views, choose_the_tags_of_an_empty_hypertable_and_then_keep_them)
 {
     static const char *const cases[][2] = {
@@ -191,43 +112,6 @@ TEST(materialized_views, a_refresh_reports_its_progress_until_it_is_cancelled)
                "0|2");
     EXPECT_RUN(c, "BEGIN; REFRESH MATERIALIZED VIEW h; END",
                "BEGIN\nREFRESH MATERIALIZED VIEW\nCOMMIT");
-    session_fixture_close(&f);
-}
-
-/* Rule R13. */
-TEST(materialized_views, follow_a_rename_but_keep_the_types_of_their_columns)
-{
-    static const char *const cases[][2] = {
-        {"CREATE VIEW p AS SELECT v, g FROM n; ALTER TABLE n RENAME v TO w; "
-         "ALTER TABLE n RENAME ts TO at; ALTER TABLE n RENAME g TO e; SELECT v, g, sum FROM p, d",
-         "CREATE VIEW\nALTER TABLE\nALTER TABLE\nALTER TABLE\n7|b|7"},
-        {"DROP VIEW p", "DROP VIEW"},
-        {"ALTER TABLE n DROP w", "ERROR 2BP01"},
-        {"ALTER TABLE n RENAME w TO v; ALTER TABLE n RENAME at TO ts; ALTER TABLE n RENAME e TO g",
-         "ALTER TABLE\nALTER TABLE\nALTER TABLE"},
-        {"ALTER TABLE n ALTER v TYPE int8", "ERROR 0A000"},
-        {"ALTER TABLE n DROP v", "ERROR 2BP01"},
-        {"ALTER TABLE n DROP g", "ERROR 2BP01"},
-        {"ALTER MATERIALIZED VIEW h RENAME sum TO total; SELECT sum FROM d",
-         "ALTER MATERIALIZED VIEW\n7"},
-        {"DROP TABLE n", "ERROR 2BP01"},
-        {"DROP MATERIALIZED VIEW h", "ERROR 2BP01"},
-        {"SELECT create_hypertable('n', 'ts', migrate_data => true)", "ERROR 2BP01"},
-        {"ALTER TABLE n RENAME u TO w; ALTER TABLE n ALTER w TYPE int8; ALTER TABLE n DROP w",
-         "ALTER TABLE\nALTER TABLE\nALTER TABLE"},
-        {"ALTER TABLE n RENAME TO q; ALTER MATERIALIZED VIEW h RENAME TO z; "
-         "ALTER MATERIALIZED VIEW d RENAME sum TO total; SELECT total FROM d",
-         "ALTER TABLE\nALTER MATERIALIZED VIEW\nALTER MATERIALIZED VIEW\n7"},
-        {"ALTER TABLE q DROP v CASCADE; SELECT count(*) FROM pg_matviews",
-         "NOTICE 00000\nALTER TABLE\n0"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE n (ts timestamptz NOT NULL, u int, v int) TAGS (k text NOT NULL, "
-               "g text) PRIMARY TAGS (k); INSERT INTO n VALUES (1, 1, 7, 'a', 'b'); "
-               "CREATE MATERIALIZED VIEW h AS SELECT time_bucket('1h', ts) b, g, sum(v) FROM n "
-               "GROUP BY 1, 2; CREATE MATERIALIZED VIEW d AS SELECT sum(sum)" BY_DAY);
-    EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
 

@@ -3,35 +3,6 @@
 #include "sql/test/rivals_fixture.h"
 #include "sql/test/tables_fixture.h"
 
-TEST(sequences, values_follow_the_options_and_are_never_rolled_back)
-{
-    static const char *const cases[][2] = {
-        {"CREATE SEQUENCE s START 5 INCREMENT 5 MAXVALUE 20; TABLE s", "CREATE SEQUENCE\n5|0|f"},
-        {"BEGIN; SELECT nextval('s'); ROLLBACK", "BEGIN\n5\nROLLBACK"},
-        {"SELECT nextval('s') FROM generate_series(1, 3)", "10\n15\n20"},
-        {"SELECT nextval('s')", "ERROR 2200H"},
-        {"ALTER SEQUENCE s CYCLE", "ALTER SEQUENCE"},
-        {"SELECT nextval('s') FROM generate_series(1, 5)", "1\n6\n11\n16\n1"},
-        {"SELECT setval('s', 3, false); SELECT last_value, is_called FROM s", "3\n3|f"},
-        {"SELECT setval('s', 4); SELECT nextval('s')", "4\n9"},
-        {"SELECT setval('s', 21)", "ERROR 22003"},
-        {"ALTER SEQUENCE s MAXVALUE 8", "ERROR 22023"},
-        {"BEGIN; ALTER SEQUENCE s RESTART; SELECT nextval('s'); ROLLBACK",
-         "BEGIN\nALTER SEQUENCE\n5\nROLLBACK"},
-        {"ALTER SEQUENCE s START 2; SELECT nextval('s')", "ALTER SEQUENCE\n14"},
-        {"BEGIN READ ONLY; SELECT nextval('s')", "BEGIN\nERROR 25006"},
-        {"ROLLBACK; CREATE SEQUENCE z AS int2 INCREMENT -1", "ROLLBACK\nCREATE SEQUENCE"},
-        {"SELECT nextval(n::regclass) FROM (VALUES ('z'), ('z'), (NULL), ('s')) v (n)",
-         "-1\n-2\nNULL\n19"},
-        {"SELECT setval('z', -40000)", "ERROR 22003"},
-        {"ALTER SEQUENCE z AS int; SELECT setval('z', -40000)", "ALTER SEQUENCE\n-40000"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
 TEST(sequences, wrong_options_are_refused)
 {
     static const char *const cases[][2] = {

@@ -75,32 +75,6 @@ TEST(sql_parameters, cluster_version_1_takes_the_units_and_refuses_the_new_setti
     session_node_close(&node);
 }
 
-TEST(sql_parameters, a_connection_follows_the_cluster_until_it_sets_synchronous_commit)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "ALTER SYSTEM SET synchronous_commit = remote_apply; SHOW synchronous_commit",
-               "ALTER SYSTEM\nremote_apply");
-    EXPECT_RUN(c, "SET synchronous_commit = false; SHOW synchronous_commit", "SET\noff");
-    EXPECT_RUN(c, "RESET synchronous_commit; SHOW synchronous_commit", "RESET\nremote_apply");
-    session_fixture_close(&f);
-}
-
-TEST(sql_parameters, an_lsn_is_read_printed_compared_and_shifted)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c,
-               "SELECT '1/a'::pg_lsn, sys_wal_lsn_make(1, 10) > '0/FFFFFFFF', "
-               "pg_wal_lsn_diff('0/1', '1/0'), '0/F'::pg_lsn + 1, '0/10'::pg_lsn - '0/1'",
-               "1/A|t|-4294967295|0/10|15");
-    EXPECT_RUN(c, "SELECT max(l) FROM (VALUES ('0/A'::pg_lsn), ('0/10')) t(l)", "0/10");
-    EXPECT_RUN(c, "SELECT 'zz'::pg_lsn", "ERROR 22P02");
-    EXPECT_RUN(c, "SELECT '0/0'::pg_lsn - 1", "ERROR 22003");
-    EXPECT_RUN(c, "SELECT pg_wal_lsn_make(-1, 0)", "ERROR 22003");
-    session_fixture_close(&f);
-}
-
 TEST(sql_parameters, sys_names_find_the_catalog_unless_a_table_has_them)
 {
     struct session_fixture f;

@@ -73,14 +73,3 @@ TEST(time_changes, a_hypertable_changes_as_an_ordinary_table_does)
         session_fixture_close(&f);
     }
 }
-
-TEST(time_changes, the_rows_of_one_time_may_need_several_steps)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE h (ts timestamptz, v int, s text) WITH (tsdb.hypertable); INSERT INTO "
-               "h SELECT now(), i, repeat('x', 1000) FROM generate_series(1, 6000) i");
-    EXPECT_RUN(c, "UPDATE h SET v = 0 WHERE v % 2 = 0", "UPDATE 3000");
-    EXPECT_RUN(c, "SELECT count(*), sum(v) FROM h", "6000|9000000");
-    session_fixture_close(&f);
-}

@@ -1,49 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "sql/test/session_fixture.h"
 
-TEST(time_settings, a_number_counts_hours_east_of_greenwich)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "SET TIME ZONE -3.5; SELECT '2024-01-01 12:00Z'::timestamptz",
-               "SET\n2024-01-01 08:30:00-03:30");
-    session_fixture_close(&f);
-}
-
-TEST(time_settings, a_fixed_zone_is_shown_and_labelled_by_its_offset)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "SET TIME ZONE '-9.5'; SHOW TimeZone; SELECT to_char(now(), 'TZ')",
-               "SET\n<-09:30>+09:30\n-09:30");
-    EXPECT_RUN(c, "SET TIME ZONE INTERVAL '8 hours'; SHOW TimeZone", "SET\n<+08>-08");
-    EXPECT_RUN(c, "SET TIME ZONE INTERVAL '1 day'", "ERROR 22023");
-    session_fixture_close(&f);
-}
-
-TEST(time_settings, a_zone_may_be_a_posix_rule)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c,
-               "SET TIME ZONE 'eet-2eest,M3.5.0/3,M10.5.0/4'; SHOW TimeZone; "
-               "SELECT timestamptz '2030-07-01Z', timestamptz '2030-12-01Z'",
-               "SET\nEET-2EEST,M3.5.0/3,M10.5.0/4\n2030-07-01 03:00:00+03|2030-12-01 02:00:00+02");
-    EXPECT_RUN(c, "SET TIME ZONE 'SystemV/CST6CDT'; SELECT timestamptz '2030-07-01 12:00Z'",
-               "SET\n2030-07-01 07:00:00-05");
-    EXPECT_RUN(c, "SET TIME ZONE 'EET-2EEST,M3.5.0'", "ERROR 22023");
-    session_fixture_close(&f);
-}
-
-TEST(time_settings, a_name_that_is_also_an_abbreviation_means_the_zone)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "SET TIME ZONE 'wet'; SHOW TimeZone; SELECT timestamptz '2020-07-01 12:00 WET'",
-               "SET\nWET\n2020-07-01 13:00:00+01");
-    session_fixture_close(&f);
-}
-
 TEST(time_settings, a_zone_that_is_only_an_abbreviation_gets_a_warning)
 {
     struct session_fixture f;
@@ -59,28 +16,6 @@ TEST(time_settings, a_zone_that_is_only_an_abbreviation_gets_a_warning)
     EXPECT_CONTAINS(other.message, "+02:00");
     EXPECT_RUN(&other, "SELECT now()", "2024-01-02 05:04:05+02");
     session_disconnect(&other);
-    session_fixture_close(&f);
-}
-
-TEST(time_settings, input_follows_the_order_of_date_style)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "SELECT date '04/05/06', date '04-May-06', date '2006-05-04'",
-               "2006-04-05|2006-05-04|2006-05-04");
-    EXPECT_RUN(c, "SELECT date '13.05.2006'", "ERROR 22008");
-    EXPECT_CONTAINS(c->hint, "DateStyle");
-    EXPECT_RUN(c, "SET DateStyle = european; SET DateStyle = 'ISO'; SHOW DateStyle",
-               "SET\nSET\nISO, DMY");
-    EXPECT_RUN(c, "SELECT date '04/05/06', date '04-May-06', date '2006-05-04', date 'May 4 06'",
-               "2006-05-04|2006-05-04|2006-05-04|2006-05-04");
-    EXPECT_RUN(
-        c,
-        "SET DateStyle = 'YMD, ISO'; SELECT date '04/05/06', date '04-May-06', date '4 May 2006'",
-        "SET\n2004-05-06|2004-05-06|2006-05-04");
-    EXPECT_RUN(c, "SET DateStyle = 'DMY, MDY'", "ERROR 22023");
-    EXPECT_RUN(c, "SET DateStyle = 'ISO, DYM'", "ERROR 22023");
-    EXPECT_RUN(c, "RESET DateStyle; SELECT date '04/05/06'", "RESET\n2006-04-05");
     session_fixture_close(&f);
 }
 

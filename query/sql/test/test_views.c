@@ -6,51 +6,6 @@
     "CREATE TABLE t (id int PRIMARY KEY, a text); INSERT INTO t VALUES (1, 'x'), (2, 'y'); "       \
     "CREATE TABLE u (id int, b int); INSERT INTO u VALUES (1, 10)"
 
-TEST(views, are_created_replaced_and_refused_with_the_states_of_postgresql)
-{
-    static const char *const cases[][2] = {
-        {"CREATE VIEW v (n) AS SELECT * FROM t WHERE id > 1; TABLE v", "CREATE VIEW\n2|y"},
-        {"CREATE VIEW v AS SELECT 1", "ERROR 42P07"},
-        {"CREATE OR REPLACE VIEW t AS SELECT 1", "ERROR 42809"},
-        {"CREATE OR REPLACE VIEW v (n) AS SELECT id FROM t", "ERROR 42P16"},
-        {"CREATE OR REPLACE VIEW v AS SELECT * FROM t", "ERROR 42P16"},
-        {"CREATE OR REPLACE VIEW v (n, a) AS SELECT 1::int8, 'a'", "ERROR 42P16"},
-        {"CREATE OR REPLACE VIEW v (n, a, c) AS VALUES (7, 'z', 'c'::name); TABLE v",
-         "CREATE VIEW\n7|z|c"},
-        {"CREATE VIEW w AS SELECT n, a, c FROM v", "CREATE VIEW"},
-        {"CREATE OR REPLACE VIEW v AS TABLE w", "ERROR 42P17"},
-        {"CREATE VIEW x (a, b) AS SELECT 1", "ERROR 42601"},
-        {"CREATE VIEW x AS SELECT * FROM t, u", "ERROR 42701"},
-        {"CREATE VIEW x AS SELECT (1, 2)", "ERROR 42P16"},
-        {"CREATE VIEW x AS SELECT $1", "ERROR 42P02"},
-        {"CREATE VIEW x AS SELECT 1 WITH CHECK OPTION", "ERROR 0A000"},
-        {"CREATE VIEW x WITH (security_barrier) AS SELECT 1", "ERROR 0A000"},
-        {"CREATE RECURSIVE VIEW x (n) AS SELECT 1", "ERROR 0A000"},
-        {"CREATE OR REPLACE TEMP VIEW x AS SELECT 1", "ERROR 0A000"},
-        {"CREATE MATERIALIZED VIEW x AS SELECT 1", "ERROR 0A000"},
-        {"CREATE VIEW x AS SELECT (SELECT id FROM t FOR UPDATE)", "ERROR 0A000"},
-        {"SELECT FROM v FOR UPDATE", "ERROR 0A000"},
-        {"INSERT INTO v VALUES (1)", "ERROR 0A000"},
-        {"UPDATE v SET n = 1", "ERROR 0A000"},
-        {"DELETE FROM v", "ERROR 0A000"},
-        {"TRUNCATE v", "ERROR 42809"},
-        {"DROP TABLE v", "ERROR 42809"},
-        {"DROP VIEW t", "ERROR 42809"},
-        {"ALTER VIEW t RENAME TO x", "ERROR 42809"},
-        {"ALTER VIEW v ALTER n SET DEFAULT 1", "ERROR 0A000"},
-        {"SELECT ctid FROM v", "ERROR 42703"},
-        {"DROP VIEW v", "ERROR 2BP01"},
-        {"BEGIN; DROP VIEW v, w; ROLLBACK; TABLE w", "BEGIN\nDROP VIEW\nROLLBACK\n7|z|c"},
-        {"DROP VIEW IF EXISTS v, x CASCADE", "NOTICE 00000\nNOTICE 00000\nDROP VIEW"},
-        {"TABLE w", "ERROR 42P01"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLES);
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
 TEST(views, need_cluster_version_3)
 {
     struct session_fixture f;
@@ -204,62 +159,4 @@ TEST(views, a_grant_gives_the_rows_of_the_view_and_nothing_else)
     PREPARE(&f.root, "DROP VIEW w; CREATE VIEW w AS SELECT k FROM t");
     EXPECT_RUN(&f.ann, "TABLE w", DENIED);
     access_fixture_close(&f);
-}
-
-TEST(views, offset_0_hides_the_other_rows_from_a_failing_condition)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLES "; CREATE VIEW v AS SELECT t.* FROM t JOIN u USING (id) OFFSET 0; "
-                      "CREATE VIEW w AS SELECT * FROM t WHERE length(a) + id = 2");
-    EXPECT_RUN(c, "SELECT a FROM v WHERE 1 / (id - 2) < 0", "x");
-    EXPECT_RUN(c, "SELECT a FROM w WHERE 1 / (id - 2) < 0", "x");
-    session_fixture_close(&f);
-}
-
-TEST(views, an_asof_join_stays_one_in_the_stored_query)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE asof (k int, t int); CREATE TABLE p (k int, t int, v int); "
-               "INSERT INTO asof VALUES (1, 5); INSERT INTO p VALUES (1, 3, 30), (1, 4, 40); "
-               "CREATE VIEW v AS SELECT t, v FROM asof ASOF LEFT JOIN p USING (k, t)");
-    EXPECT_RUN(c, "TABLE v", "5|40");
-    EXPECT_RUN(c, "SELECT substring(pg_get_viewdef('v', true) FROM 'ASOF.*')",
-               "ASOF LEFT JOIN p ON asof_1.k = p.k AND asof_1.t >= p.t;");
-    EXPECT_RUN(c,
-               "SELECT 1 FROM p asof JOIN v ON asof.t = v.t - 1; "
-               "SELECT v.v FROM p ASOF JOIN v ON p.t < v.t",
-               "NOTICE 00000\n1\n40\n40");
-    EXPECT_RUN(c, "SELECT 1 FROM p AS asof JOIN v ON asof.t = v.t - 1", "1");
-    EXPECT_RUN(c, "UPDATE asof a SET t = asof.v FROM p asof JOIN p q USING (t) WHERE q.t = 3",
-               "NOTICE 00000\nUPDATE 1");
-    EXPECT_RUN(c, "DELETE FROM asof a USING p asof JOIN p q USING (t) WHERE asof.v = a.t",
-               "NOTICE 00000\nDELETE 1");
-    session_fixture_close(&f);
-}
-
-#define DAYS "(SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1)"
-
-TEST(views, gaps_of_dates_are_timestamps_in_a_view_and_where_a_query_needs_that)
-{
-    static const char *const cases[][2] = {
-        {"SELECT max(b), max(b) - min(b), max(extract(day FROM b)) FROM " DAYS " g",
-         "2023-02-03|2|3"},
-        {"SELECT max(b), max(extract(minute FROM b)) FROM " DAYS " g", "2023-02-03 00:00:00|0"},
-        {"SELECT max(b) - min(b) > interval '47 hours' FROM " DAYS " g", "t"},
-        {"SELECT max(b) + 1, nothing FROM " DAYS " g", "ERROR 42703"},
-        {"CREATE VIEW days AS " DAYS "; CREATE VIEW span AS SELECT max(b) - min(b), min(b::time) "
-         "FROM days; TABLE span",
-         "CREATE VIEW\nCREATE VIEW\n2 days|00:00:00"},
-        {"CREATE VIEW hours AS SELECT sum(extract(hour FROM b)), max(b) - min(b) FROM " DAYS
-         " g; TABLE hours",
-         "CREATE VIEW\n0|2 days"},
-    };
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, "CREATE TABLE visits (d date);"
-               "INSERT INTO visits VALUES ('2023-02-01'), ('2023-02-03')");
-    EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
 }

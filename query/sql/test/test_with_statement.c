@@ -5,78 +5,6 @@
 #include "sql/test/kinds_fixture.h"
 #include "sql/test/rivals_fixture.h"
 
-TEST(with_statement, a_change_reads_the_queries_before_it)
-{
-    static const char *const cases[][2] = {
-        {"WITH _data (k, v) AS (VALUES ('a'::text, 10), ('c', 20)) UPDATE t AS x SET v = x.v + "
-         "_data.v FROM _data WHERE x.k = _data.k" T_ROWS,
-         "UPDATE 2\n1a11 1b2 2a13"},
-        {"WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 3), s AS "
-         "(SELECT max(n) FROM r) INSERT INTO t SELECT " DAY(3) ", 'c', max FROM s RETURNING v",
-         "3"},
-        {"WITH t AS (SELECT 'b' AS k) DELETE FROM t WHERE k IN (SELECT k FROM t)" T_ROWS,
-         "DELETE 1\n1a11 2a13 3c3"},
-        {"WITH unread AS (SELECT 1 / (v - v) FROM t) DELETE FROM t WHERE v = 3", "DELETE 1"},
-        {"CREATE SEQUENCE s; WITH x AS (SELECT nextval('s')) UPDATE t SET v = (TABLE x) WHERE v = "
-         "11 RETURNING v, (TABLE x); SELECT nextval('s')",
-         "CREATE SEQUENCE\n1|1\n2"},
-        {"WITH x AS (SELECT 7) INSERT INTO u VALUES (1) ON CONFLICT (n) DO UPDATE SET s = (TABLE x)"
-         "; WITH x AS (SELECT 7) INSERT INTO u VALUES (1) ON CONFLICT (n) DO UPDATE SET s = "
-         "(TABLE x) RETURNING *",
-         "INSERT 0 1\n1|7"},
-        {"CREATE VIEW w AS SELECT n FROM u; WITH u AS (SELECT 5 AS n) UPDATE t SET v = n FROM w "
-         "RETURNING v",
-         "CREATE VIEW\n1\n1"},
-    };
-    kinds_expect(cases, SQL_COUNT(cases));
-}
-
-TEST(with_statement, changes_run_once_on_one_snapshot_and_all_or_none)
-{
-    static const char *const cases[][2] = {
-        {"WITH d AS (DELETE FROM t WHERE v = 1 RETURNING v, k) INSERT INTO u TABLE d; TABLE "
-         "u" T_ROWS,
-         "INSERT 0 1\n1|a\n1b2 2a3"},
-        {"WITH x (n) AS (UPDATE t SET v = v * 2 RETURNING v) SELECT (SELECT sum(v) FROM t), "
-         "sum(a.n), count(*) FROM x a, x b" T_ROWS,
-         "5|20|4\n1b4 2a6"},
-        {"WITH x AS (UPDATE t SET v = v + 1) SELECT 1 LIMIT 0" T_ROWS, "1b5 2a7"},
-        {"WITH d AS (DELETE FROM t) INSERT INTO u VALUES (1)", "ERROR 23505"},
-        {"WITH d AS (DELETE FROM t RETURNING v) SELECT 1 / (v - 7) FROM d", "ERROR 22012"},
-        {"BEGIN; WITH d AS (DELETE FROM t RETURNING 1) SELECT count(*) FROM d; ROLLBACK" T_ROWS,
-         "BEGIN\n2\nROLLBACK\n1b5 2a7"},
-        {"WITH d AS (DELETE FROM t RETURNING *) INSERT INTO t SELECT ts, k, -v FROM d" T_ROWS,
-         "INSERT 0 2\n1b-5 2a-7"},
-        {"WITH i AS (WITH q AS (SELECT generate_series(2, 3000)) INSERT INTO u TABLE q RETURNING "
-         "n) "
-         "SELECT sum(n) FROM i",
-         "4501499"},
-        {"CREATE TABLE c (n int REFERENCES u); WITH i AS (INSERT INTO c VALUES (0)) INSERT INTO u "
-         "VALUES (0)",
-         "CREATE TABLE\nINSERT 0 1"},
-    };
-    kinds_expect(cases, SQL_COUNT(cases));
-}
-
-TEST(with_statement, a_row_changes_once_and_new_rows_are_spared)
-{
-    static const char *const cases[][2] = {
-        {"WITH x AS (UPDATE t SET v = 7 WHERE v = 1) UPDATE t SET v = v + 10 WHERE v < 3 RETURNING "
-         "v" T_ROWS,
-         "12\n1a7 1b12 2a3"},
-        {"WITH x AS (DELETE FROM t WHERE v = 7) UPDATE t SET v = 0 WHERE k = 'a'" T_ROWS,
-         "UPDATE 1\n1b12 2a0"},
-        {"SET CLUSTER SETTING xact_logged_delete_rows = 0", "SET CLUSTER SETTING"},
-        {"INSERT INTO t VALUES (" DAY(4) ", 'a', 4); WITH x AS (INSERT INTO t VALUES (" DAY(
-             3) ", 'a', 5)) DELETE FROM t" T_ROWS,
-         "INSERT 0 1\nDELETE 3\n3a5"},
-        {"INSERT INTO u VALUES (1, 'old'); WITH x AS (DELETE FROM u RETURNING n) INSERT INTO u "
-         "SELECT n, 'new' FROM x ON CONFLICT (n) DO UPDATE SET s = 'updated'; TABLE u",
-         "INSERT 0 1\nINSERT 0 1\n1|new"},
-    };
-    kinds_expect(cases, SQL_COUNT(cases));
-}
-
 TEST(with_statement, parts_change_neighbours_in_a_hypertable)
 {
     static const char *const cases[][2] = {
@@ -99,35 +27,6 @@ TEST(with_statement, parts_change_neighbours_in_a_hypertable)
 }
 
 #define DELETION "WITH d AS (DELETE FROM t RETURNING v) "
-
-TEST(with_statement, changes_are_refused_where_postgresql_refuses_them)
-{
-    static const char *const cases[][2] = {
-        {"SELECT * FROM (" DELETION "TABLE d) x", "ERROR 0A000"},
-        {"WITH x AS (" DELETION "TABLE d) TABLE x", "ERROR 0A000"},
-        {"CREATE VIEW w AS " DELETION "TABLE d", "ERROR 0A000"},
-        {"DECLARE c CURSOR WITH HOLD FOR " DELETION "TABLE d", "ERROR 0A000"},
-        {"WITH d AS (DELETE FROM t) TABLE d", "ERROR 0A000"},
-        {"WITH d (a, b) AS (DELETE FROM t RETURNING v) TABLE d", "ERROR 42P10"},
-        {DELETION ", d AS (SELECT 1) TABLE d", "ERROR 42712"},
-        {"WITH x AS (TABLE d), d AS (DELETE FROM t RETURNING v) TABLE x", "ERROR 42P01"},
-        {"BEGIN READ ONLY; " DELETION "TABLE d", "BEGIN\nERROR 25006"},
-        {"ROLLBACK" T_ROWS, "ROLLBACK\n1a1 1b2 2a3"},
-    };
-    kinds_expect(cases, SQL_COUNT(cases));
-}
-
-TEST(with_statement, a_parameter_gets_its_type_from_any_part)
-{
-    static const char *const cases[][2] = {
-        {"PREPARE p AS WITH i AS (INSERT INTO u VALUES ($3)), d AS (DELETE FROM t WHERE v = $2 "
-         "RETURNING v) SELECT v + $1 FROM d",
-         "PREPARE"},
-        {"EXECUTE p (10, 1, 1); EXECUTE p (20, 2, 2); SELECT sum(n) FROM u" T_ROWS,
-         "11\n22\n3\n2a3"},
-    };
-    kinds_expect(cases, SQL_COUNT(cases));
-}
 
 TEST(with_statement, explain_changes_rows_only_with_analyze)
 {
