@@ -375,10 +375,15 @@ static void close_connection(size_t number, struct buf *out)
 
 static void write_file(const char *dir, const char *name, struct buf *content)
 {
+    char path[IO_PATH_MAX];
+    struct file *f = NULL;
     struct err e;
-    if (io_replace_file(io_posix(), dir, name, buf_bytes(content), &e) != ERR_OK) {
+    if (io_join(path, dir, name, &e) != ERR_OK ||
+        io_open(io_posix(), path, IO_WRITE | IO_CREATE, &f, &e) != ERR_OK ||
+        file_write_at(f, 0, &(struct bytes){content->data, content->size}, 1, &e) != ERR_OK) {
         PANIC("backup: %s", e.text);
     }
+    file_close(f);
     buf_deinit(content);
 }
 
