@@ -298,7 +298,7 @@ static const struct cli_command commands[] = {
      .run = run_transfer},
     {.path = "node acknowledge",
      .arguments = "",
-     .summary = "clear the report of lost writes or of a contradiction on the node in --endpoints",
+     .summary = "clear one node's report of lost writes or of a contradiction",
      .run = run_acknowledge},
 };
 
