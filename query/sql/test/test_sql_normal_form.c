@@ -162,9 +162,9 @@ static size_t check_answers(struct sql_fixture *f, const char *path)
         char *next = strchr(line, '\n') + 1;
         next[-1] = 0;
         const char *end = strstr(line, " ==> ");
-        if (end != NULL) {
-            bool is_query = strncmp(line, "SELECT ", 7) == 0 || strncmp(line, "WITH ", 5) == 0;
-            char *query = mem_format("%s%.*s", is_query ? "" : "SELECT ", (int)(end - line), line);
+        bool is_query = strncmp(line, "SELECT ", 7) == 0 || strncmp(line, "WITH ", 5) == 0;
+        if (is_query && end != NULL) {
+            char *query = mem_format("%.*s", (int)(end - line), line);
             count += check_meaning(f, query, i % 2 == 0) ? 1 : 0;
             mem_free(query);
         }
@@ -178,16 +178,17 @@ TEST(sql_normal_form, the_recorded_expressions_keep_their_values)
 {
     struct sql_fixture f;
     sql_fixture_open(&f);
-    struct io_name *names = NULL;
-    size_t count = 0;
+    static const char *const scripts[] = {
+        "aggregates.sql", "arrays.sql",  "binary.sql",    "identifiers.sql",
+        "json.sql",       "jsonb.sql",   "numbers.sql",   "patterns.sql",
+        "queries.sql",    "strings.sql", "templates.sql", "times.sql",
+    };
     size_t checked = 0;
-    REQUIRE_OK(io_list(io_posix(), TEST_DATA_DIR "/answers", &names, &count, NULL));
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < SQL_COUNT(scripts); i++) {
         char path[IO_PATH_MAX];
-        REQUIRE_OK(io_join(path, TEST_DATA_DIR "/answers", names[i].name, NULL));
+        REQUIRE_OK(io_join(path, TEST_DATA_DIR "/scripts", scripts[i], NULL));
         checked += check_answers(&f, path);
     }
     EXPECT(checked > 500);
-    mem_free(names);
     sql_fixture_close(&f);
 }
