@@ -115,8 +115,11 @@ class RollingUpgrade(unittest.TestCase):
     def restart(self, node, programs):
         self.cluster.restart(node, programs)
 
+    def order(self):
+        return range(self.cluster.count)
+
     def roll(self, programs, version):
-        for node in range(self.cluster.count):
+        for node in self.order():
             self.restart(node, programs)
             self.load.await_writes()
         self.change(2)

@@ -100,14 +100,23 @@ static bool command_creates_user(const struct command *command)
     return false;
 }
 
+bool member_rights_are_outdated(const struct member *m)
+{
+    if (!member_leadership_is_behind(m)) {
+        return false;
+    }
+    struct access *a = tsdb_access(m->db);
+    bool has_users = access_has_users(a);
+    access_unref(a);
+    return has_users;
+}
+
 bool member_admit_command(struct member *m, const struct command *command, struct member_request *r)
 {
     struct access *a = tsdb_access(m->db);
     struct err e;
     enum err_code code = ERR_OK;
-    if (access_has_users(a) && r->actor.user != ACTOR_NODE && member_leadership_is_behind(m)) {
-        /* The entries that the new leader has yet to apply may hold an acknowledged grant or
-         * revocation. */
+    if (r->actor.user != ACTOR_NODE && member_rights_are_outdated(m)) {
         code = err_set(&e, ERR_UNAVAILABLE,
                        "the new leader is still applying earlier log entries; retry");
     } else if (m->options.users_end_links && m->configuration.count > 1 && !access_has_users(a) &&

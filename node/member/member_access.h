@@ -8,6 +8,9 @@
 
 #include "node/member/member.h"
 
+/* Whether a new leader cannot check rights yet. The entries that it has yet to apply may hold an
+ * acknowledged grant or revocation. */
+bool member_rights_are_outdated(const struct member *m);
 /* Checks the rights for a client's command. The leader or a standalone node calls it before
  * proposing. */
 bool member_admit_command(struct member *m, const struct command *command,

@@ -2,6 +2,7 @@
 /* The leader checks the actor of a request, also of one that another node forwards. */
 #include "node/member/member_access.h"
 
+#include "node/member/member_internal.h"
 #include "node/member/member_request.h"
 #include "node/test/solo.h"
 #include "testkit/test.h"
@@ -9,20 +10,25 @@
 
 enum { PEER = 77, ROOT = 1, ANN = 2 };
 
-static enum err_code create_user(struct solo *s, uint64_t by, const char *name)
+static void ask_for_user(struct solo *s, uint64_t by, const char *name, struct solo_ask *ask)
 {
     struct access_change change = {
         .operation = ACCESS_CREATE_USER, .actor = {.user = by}, .user = bytes_str(name)};
     change.verifier = scram_verifier_mock(&change.hash, change.user);
     struct buf body = {0};
     access_change_put(&body, &change);
-    struct solo_ask ask;
-    struct member_request *r = solo_request(&ask);
+    struct member_request *r = solo_request(ask);
     r->actor = change.actor;
     member_propose(s->member, &(struct command){.kind = COMMAND_ACCESS, .body = buf_bytes(&body)},
                    r);
     solo_run(s, 0);
     buf_deinit(&body);
+}
+
+static enum err_code create_user(struct solo *s, uint64_t by, const char *name)
+{
+    struct solo_ask ask;
+    ask_for_user(s, by, name, &ask);
     REQUIRE(ask.answered);
     return ask.reply.code;
 }
@@ -82,6 +88,26 @@ TEST(member_access, a_forwarded_command_needs_its_right_at_the_leader)
     EXPECT_INT(solo_count(&s), 0);
     EXPECT_OK(forward_drop(&s, ROOT));
     solo_close(&s);
+}
+
+TEST(member_access, a_new_leader_holds_a_command_until_it_can_check_the_rights)
+{
+    for (int catches_up = 0; catches_up <= 1; catches_up++) {
+        struct solo s;
+        struct solo_ask ask;
+        open_with_users(&s);
+        s.member->leadership.role_index = UINT64_MAX;
+        ask_for_user(&s, ROOT, "bob", &ask);
+        solo_run(&s, 100);
+        EXPECT(!ask.answered);
+        if (catches_up) {
+            s.member->leadership.role_index = s.member->applied_index;
+        }
+        solo_run(&s, catches_up ? 1 : member_handover_length_ms(s.member));
+        REQUIRE(ask.answered);
+        EXPECT_UINT(ask.reply.code, catches_up ? ERR_OK : ERR_UNAVAILABLE);
+        solo_close(&s);
+    }
 }
 
 TEST(member_access, users_survive_a_power_failure_and_guard_the_member)

@@ -3,6 +3,7 @@
  * peers. */
 #include "node/member/commit/member_handover.h"
 
+#include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 
 enum {
@@ -105,6 +106,9 @@ static uint64_t held_until_ms(const struct member *m, const struct held_commands
     uint64_t since_ms = queue->list.first != NULL ? queue->since_ms : m->now_ms;
     if (m->replica == NULL) {
         return 0;
+    }
+    if (member_is_leader(m) && member_rights_are_outdated(m)) {
+        return since_ms + member_handover_length_ms(m);
     }
     if (is_running(m)) {
         if (!has_leader(m) || replica_status(m->replica).transferee != 0) {

@@ -7,6 +7,7 @@
  *
  *   former leader   holds new commands, also the forwarded ones, and passes them to its successor
  *   follower        awaits the former leader's responses, and holds new commands behind them
+ *   new leader      holds commands until it can check their rights
  *   any node        repeats the reads that were refused
  *
  * A former leader that stops first sends a farewell to each peer. Links keep their order. So the
