@@ -190,6 +190,8 @@ class Cluster:
                 return value
             for i, process in enumerate(self.processes):
                 if process is not None and process.poll() is not None:
+                    if value := condition():  # it may ask for this very end
+                        return value
                     raise Failure(f"n{i + 1} ended by itself; it said last:\n{tail(self.log(i))}")
             time.sleep(0.02)
         raise Failure(f"waited {seconds} s for {what}")
