@@ -258,12 +258,13 @@ TEST(findings, two_clusters_are_other_ids_or_copies_of_one_directory)
         {8, 2, "b:1", TIDEMARK__V1__ROLE__ROLE_FOLLOWER, true},
         {7, 1, "b:1", TIDEMARK__V1__ROLE__ROLE_STANDALONE, true},
     };
-    Tidemark__V1__Member selves[2] = {TIDEMARK__V1__MEMBER__INIT, TIDEMARK__V1__MEMBER__INIT};
-    Tidemark__V1__NodeStatusResponse nodes[2] = {TIDEMARK__V1__NODE_STATUS_RESPONSE__INIT,
-                                                 TIDEMARK__V1__NODE_STATUS_RESPONSE__INIT};
+    Tidemark__V1__Member selves[2];
+    Tidemark__V1__NodeStatusResponse nodes[2];
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         test_context("case %zu", i);
         for (size_t k = 0; k < 2; k++) {
+            tidemark__v1__member__init(&selves[k]);
+            tidemark__v1__node_status_response__init(&nodes[k]);
             selves[k].id = cases[k * i].id;
             selves[k].client_address = (char *)(uintptr_t)cases[k * i].address;
             nodes[k].self = &selves[k];
