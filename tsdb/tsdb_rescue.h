@@ -52,5 +52,6 @@ MUST_CHECK enum err_code tsdb_rescue_part(const struct tsdb_rescue_options *opti
 /* Index of the oldest checkpoint in 'dir', intact or not; 0: there is none, or the directory can't
  * be read. */
 uint64_t tsdb_rescue_oldest(struct io *io, const char *dir);
+uint64_t tsdb_rescue_newest(struct io *io, const char *dir); /* likewise */
 
 #endif

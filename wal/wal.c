@@ -205,7 +205,8 @@ enum err_code wal_open(const struct wal_options *options, struct wal **out,
     return ERR_OK;
 }
 
-enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced, struct err *e)
+enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced,
+                        struct wal_checked *out, struct err *e)
 {
     CHECK(!options->fresh);
     CHECK(options->position == NULL);
@@ -214,7 +215,7 @@ enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced, 
         return code;
     }
     struct wal *w = make(options);
-    code = wal_recovery_check(w, options, lsn_synced, e);
+    code = wal_recovery_check(w, options, lsn_synced, out, e);
     wal_abandon(w);
     return code;
 }

@@ -176,10 +176,16 @@ struct wal_report {
  *   ERR_INVALID      a segment of another log, cluster or node, or another segment size */
 MUST_CHECK enum err_code wal_open(const struct wal_options *options, struct wal **out,
                                   struct wal_report *report, struct err *e);
+/* What wal_open() would leave of a log. */
+struct wal_checked {
+    uint64_t index_last;
+    bool loss_found; /* as in struct wal_report */
+};
+
 /* Fails as wal_open() would refuse an existing log, but writes nothing. It takes 'lsn_synced' from
  * the position record in place of options->position. */
 MUST_CHECK enum err_code wal_check(const struct wal_options *options, uint64_t lsn_synced,
-                                   struct err *e);
+                                   struct wal_checked *out, struct err *e);
 /* Closes the log cleanly. Syncs it with its identifiers and a MARK, and stores the durable LSN
  * in the extent. The log is freed even after ERR_IO. */
 MUST_CHECK enum err_code wal_close(struct wal *w, struct err *e);

@@ -715,7 +715,7 @@ enum err_code wal_recover(struct wal *w, const struct wal_options *options,
 }
 
 enum err_code wal_recovery_check(struct wal *w, const struct wal_options *options,
-                                 uint64_t lsn_synced, struct err *e)
+                                 uint64_t lsn_synced, struct wal_checked *out, struct err *e)
 {
     CHECK(w->set.count == 0);
     CHECK(w->table.count == 0);
@@ -732,6 +732,7 @@ enum err_code wal_recovery_check(struct wal *w, const struct wal_options *option
     if (code == ERR_OK) {
         code = decide(&r, e);
     }
+    *out = (struct wal_checked){.index_last = w->table.last, .loss_found = report.loss_found};
     release(&r);
     return code;
 }

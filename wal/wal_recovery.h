@@ -23,6 +23,7 @@ MUST_CHECK enum err_code wal_recover(struct wal *w, const struct wal_options *op
 /* Takes only the steps of wal_recover() that read and decide. 'w' is then fit only for
  * wal_abandon(). */
 MUST_CHECK enum err_code wal_recovery_check(struct wal *w, const struct wal_options *options,
-                                            uint64_t lsn_synced, struct err *e);
+                                            uint64_t lsn_synced, struct wal_checked *out,
+                                            struct err *e);
 
 #endif

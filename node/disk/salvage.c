@@ -398,7 +398,10 @@ static enum err_code apply_entries(struct salvage *s, struct err *e)
     }
     /* The logs are exhausted, perhaps before --until. */
     bool ended = source == NULL && s->options->until != 0;
-    note_missing(s, next, ended ? s->until : lower(s->until, before));
+    /* An earlier copy of a log has no corruption that would show its missing end. */
+    bool looks_whole = source == NULL && s->sources[RAFT].lost + s->sources[LOCAL].lost == 0;
+    uint64_t synced = looks_whole ? storage_index_synced(s->options->io, s->options->from) : 0;
+    note_missing(s, next, ended ? s->until : lower(s->until, synced > before ? synced : before));
     report_missing(s);
     s->figures->index = tsdb_applied_index(s->db);
     for (size_t i = 0; i < SOURCES; i++) {

@@ -229,6 +229,8 @@ MUST_CHECK enum err_code storage_set_aside(struct storage *s, const char *name, 
 
 /* Whether the log that commits in 'dir' may be an earlier copy (rule A15). It writes nothing. */
 bool storage_has_outdated_log(struct io *io, const char *dir);
+/* The last index of that log according to its position record; 0: unknown. */
+uint64_t storage_index_synced(struct io *io, const char *dir);
 
 /* Marks a restore or salvage as complete. Call it after closing a directory that was opened with
  * 'filling'. */

@@ -236,9 +236,11 @@ enum err_code storage_check_local_log(struct storage *s, const struct hard_state
     options.log = NULL; /* the open logs the findings */
     options.progress = note_check_progress;
     uint64_t lsn = wal_position_record_read(s->io, s->dir, WAL_LOCAL, hard->directory_id).end.lsn;
-    code = wal_check(&options, lsn, e);
+    struct wal_checked found = {0};
+    code = wal_check(&options, lsn, &found, e);
     s->progress = NULL;
-    return code;
+    return code == ERR_OK && options.keeps_synced ? storage_check_log_end(s, control, &found, e)
+                                                  : code;
 }
 
 enum err_code storage_open_logs(struct storage *s, struct err *e)

@@ -7,6 +7,7 @@
  *   its start counter           before  that counter in a position record
  *   a position record           before  its copy in DIR/moment
  *   an era, or a term of Raft   before  a log entry or a checkpoint of that term
+ *   an entry, at level sync     before  the manifest that covers it
  *   a manifest                  before  the control file that names it
  *
  * Only DIR/moment shows that a log is too old together with its position record. The hard state
@@ -16,6 +17,7 @@
 #include "node/disk/sole_voter.h"
 #include "node/disk/storage_state.h"
 #include "tsdb/tsdb_install.h"
+#include "tsdb/tsdb_rescue.h"
 
 static const char moment_name[] = "moment";
 
@@ -27,6 +29,20 @@ static bool has_entry(struct io *io, const char *dir, const char *name, bool fal
     bool is_known =
         io_join(path, dir, name, NULL) == ERR_OK && io_exists(io, path, &exists, NULL) == ERR_OK;
     return is_known ? exists : fallback;
+}
+
+/* The file gets its full size before its log exists, so no crash leaves it missing or short. */
+static bool lacks_position_file(struct io *io, const char *dir, enum wal_role role)
+{
+    char path[IO_PATH_MAX];
+    struct file *file = NULL;
+    uint64_t size = 0;
+    enum err_code code =
+        io_join(path, dir, role == WAL_RAFT ? "position.raft" : "position.wal", NULL);
+    code = code == ERR_OK ? io_open(io, path, IO_READ, &file, NULL) : code;
+    code = code == ERR_OK ? file_size(file, &size, NULL) : code;
+    file_close(file);
+    return code == ERR_NOT_FOUND || (code == ERR_OK && size < WAL_POSITION_RECORD_SIZE);
 }
 
 static enum wal_role committing_role(const struct control *control)
@@ -86,15 +102,24 @@ static bool is_log_outdated(struct io *io, const char *dir, const struct control
     enum wal_role role = committing_role(control);
     struct wal_position_record found =
         wal_position_record_read(io, dir, role, control->directory_id);
-    return found.directory_id != 0
-               ? found.start_counter < moment.start_counter
-               : !has_entry(io, dir, role == WAL_RAFT ? "position.raft" : "position.wal", true);
+    return found.directory_id != 0 ? found.start_counter < moment.start_counter
+                                   : lacks_position_file(io, dir, role);
 }
 
 bool storage_has_outdated_log(struct io *io, const char *dir)
 {
     struct control control;
     return storage_read_control(io, dir, &control) == ERR_OK && is_log_outdated(io, dir, &control);
+}
+
+uint64_t storage_index_synced(struct io *io, const char *dir)
+{
+    struct control control;
+    if (storage_read_control(io, dir, &control) != ERR_OK || control.era_count == 0) {
+        return 0;
+    }
+    return wal_position_record_read(io, dir, committing_role(&control), control.directory_id)
+        .end.index;
 }
 
 /* --- the check --- */
@@ -105,6 +130,33 @@ static enum err_code refuse(const struct storage *s, const char *what, struct er
                    "%s: %s, so acknowledged writes may be missing; put the current files back, "
                    "restore a backup, or run 'tidemarkd salvage'",
                    s->dir, what);
+}
+
+static enum err_code refuse_log(const struct storage *s, enum wal_role role, struct err *e)
+{
+    const char *log = role == WAL_RAFT ? "raft" : "wal";
+    return err_set(e, ERR_CORRUPT,
+                   "%s: position.%s is missing or outdated, so %s/ may lack writes; "
+                   "put the current files back, restore a backup, or accept the "
+                   "loss with --recovery-mode point_in_time_recovery",
+                   s->dir, log, log);
+}
+
+enum err_code storage_check_log_end(const struct storage *s, const struct control *control,
+                                    const struct wal_checked *found, struct err *e)
+{
+    if (storage_skips_rule(s, STORAGE_WEAKEN_MOMENTS)) {
+        return ERR_OK;
+    }
+    if (found->loss_found && lacks_position_file(s->io, s->dir, WAL_LOCAL)) {
+        return refuse_log(s, WAL_LOCAL, e);
+    }
+    uint64_t newest =
+        control->wal_level == WAL_LEVEL_SYNC ? tsdb_rescue_newest(s->io, s->tsdb_dir) : 0;
+    if (newest > found->index_last && newest > control->checkpoint_index) {
+        return refuse(s, "wal/ and the control files are older than tsdb/", e);
+    }
+    return ERR_OK;
 }
 
 enum err_code storage_check_unused(const struct storage *s, struct err *e)
@@ -176,12 +228,5 @@ enum err_code storage_check_moments(const struct storage *s, const struct hard_s
     }
     *accepts_loss = s->recovery_mode == WAL_POINT_IN_TIME_RECOVERY ||
                     s->recovery_mode == WAL_SKIP_ANY_CORRUPTED_RECORDS;
-    const char *log = committing_role(control) == WAL_RAFT ? "raft" : "wal";
-    return *accepts_loss
-               ? ERR_OK
-               : err_set(e, ERR_CORRUPT,
-                         "%s: position.%s is missing or outdated, so %s/ may lack writes; "
-                         "put the current files back, restore a backup, or accept the "
-                         "loss with --recovery-mode point_in_time_recovery",
-                         s->dir, log, log);
+    return *accepts_loss ? ERR_OK : refuse_log(s, committing_role(control), e);
 }

@@ -76,6 +76,11 @@ MUST_CHECK enum err_code storage_open_logs(struct storage *s, struct err *e);
 
 /* --- storage_moment.c --- */
 
+/* Fails if a standalone node's other files do not show that its local WAL has all synced
+ * records. */
+MUST_CHECK enum err_code storage_check_log_end(const struct storage *s,
+                                               const struct control *control,
+                                               const struct wal_checked *found, struct err *e);
 /* For a directory without a hard state. Fails if a node has run in it. */
 MUST_CHECK enum err_code storage_check_unused(const struct storage *s, struct err *e);
 /* Fails if the node commits alone, and one of its files is missing or older than another. Sets

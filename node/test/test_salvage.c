@@ -222,6 +222,24 @@ TEST(salvage, says_that_the_log_went_on)
     buf_deinit(&text);
 }
 
+TEST(salvage, says_that_a_log_is_an_earlier_copy)
+{
+    static const char segment[] = "/data/wal/000000010000000000000001";
+    static uint8_t earlier[64 * 1024];
+    struct solo s;
+    open_and_fill(&s, 1);
+    size_t size = fake_disk_peek(s.disk, segment, 0, earlier, sizeof earlier);
+    REQUIRE_OK(solo_write(&s, ROWS + 1));
+    solo_crash(&s, false);
+    fake_disk_overwrite(s.disk, segment, 0, bytes_of(earlier, size));
+    salvage_and_start(&s);
+    EXPECT_INT(solo_count(&s), ROWS);
+    EXPECT_CONTAINS(report(), "of them are in no log\n");
+    EXPECT(member_status(s.member).has_loss);
+    solo_close(&s);
+    buf_deinit(&text);
+}
+
 /* At levels 1 and 2 of a cluster, and for metadata always, there are two copies. */
 TEST(salvage, takes_an_entry_from_whichever_log_holds_it)
 {

@@ -4,6 +4,7 @@
 #include "proto/cluster_version.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+#include "tsdb/tsdb_install.h"
 
 enum { CHECKED_ROWS = 20, CHECKED_SEGMENT_SIZE = 64 * 1024, INTO_PAYLOAD = 70, START_MS = 3000 };
 
@@ -225,6 +226,46 @@ TEST(storage_check, a15_a_log_needs_its_position_record)
         EXPECT(!starts_without_position(level, 0));
         EXPECT(SUCCESSION_CAN_WEAKEN == 0 ||
                starts_without_position(level, STORAGE_WEAKEN_MOMENTS));
+    }
+}
+
+TEST(storage_check, a15_a_corrupt_tail_needs_its_position_record)
+{
+    for (int is_emptied = 0; is_emptied <= 1; is_emptied++) {
+        struct filled f;
+        struct err e;
+        open_filled(&f, (struct solo_options){.wal_level = WAL_LEVEL_SYNC});
+        kill_and_damage(&f, FLIP_LAST);
+        if (is_emptied) {
+            fake_disk_truncate(f.solo.disk, "/data/position.wal", 0);
+        } else {
+            fake_disk_remove(f.solo.disk, "/data/position.wal");
+        }
+        REQUIRE(!solo_try_start(&f.solo, &e));
+        EXPECT_CONTAINS(e.text, "position.wal is missing");
+        solo_close(&f.solo);
+    }
+}
+
+TEST(storage_check, a15_a_log_reaches_every_manifest)
+{
+    for (uint64_t beyond = 0; beyond <= 1; beyond++) {
+        struct filled f;
+        struct err e;
+        char name[TSDB_NAME_SIZE];
+        open_filled(&f, (struct solo_options){.wal_level = WAL_LEVEL_SYNC});
+        tsdb_manifest_name(wal_index_last(storage_wal(f.solo.storage, STORAGE_LOCAL)) + beyond,
+                           name);
+        solo_crash(&f.solo, false);
+        REQUIRE_OK(
+            io_replace_file(fake_disk_io(f.solo.disk), "/data/tsdb", name, bytes_str("x"), &e));
+        uint64_t changes = count_changes(f.solo.disk);
+        REQUIRE(solo_try_start(&f.solo, &e) == (beyond == 0));
+        if (beyond > 0) {
+            EXPECT_CONTAINS(e.text, "older than tsdb/");
+            EXPECT_UINT(count_changes(f.solo.disk), changes);
+        }
+        solo_close(&f.solo);
     }
 }
 

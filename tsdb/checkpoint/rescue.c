@@ -67,22 +67,32 @@ static bool find_manifest(struct rescue *r, const struct io_name *names, size_t 
     return false;
 }
 
-uint64_t tsdb_rescue_oldest(struct io *io, const char *dir)
+static uint64_t find_index(struct io *io, const char *dir, bool newest)
 {
     struct io_name *names = NULL;
     size_t count = 0;
-    uint64_t oldest = 0;
+    uint64_t found = 0;
     if (io_list(io, dir, &names, &count, NULL) != ERR_OK) {
         return 0;
     }
-    for (size_t i = 0; i < count && oldest == 0; i++) {
+    for (size_t i = 0; i < count && (newest || found == 0); i++) {
         uint64_t index;
         if (!names[i].is_dir && index_of(names[i].name, &index)) {
-            oldest = index;
+            found = index;
         }
     }
     mem_free(names);
-    return oldest;
+    return found;
+}
+
+uint64_t tsdb_rescue_oldest(struct io *io, const char *dir)
+{
+    return find_index(io, dir, false);
+}
+
+uint64_t tsdb_rescue_newest(struct io *io, const char *dir)
+{
+    return find_index(io, dir, true);
 }
 
 /* --- parts --- */
