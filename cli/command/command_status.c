@@ -586,7 +586,7 @@ static void note_recovery_points(struct cli *cli, Tidemark__V1__NodeStatusRespon
 
 static void note_other_clusters(struct cli *cli, const struct answer *a)
 {
-    for (size_t i = 0; i < a->others.count; i++) {
+    for (size_t i = 0; a->cluster != NULL && i < a->others.count; i++) {
         const struct other_endpoint *o = &a->others.endpoints[i];
         cli_note(cli,
                  "the endpoints are not one cluster: %s %s %016" PRIx64
