@@ -269,13 +269,26 @@ TEST(storage_check, a15_a_log_reaches_every_manifest)
     }
 }
 
+/* Cuts the power after so many calls of a start. Returns whether the start was complete. */
+static bool interrupt_start(struct solo *s, uint64_t calls, struct random *random)
+{
+    struct err e;
+    fake_disk_stop_after(s->disk, calls);
+    bool starts = solo_try_start(s, &e);
+    if (starts) {
+        solo_crash(s, false);
+    }
+    fake_disk_power_fail(s->disk, random);
+    fake_disk_clear_faults(s->disk);
+    return starts;
+}
+
 /* Each interrupted start may raise the counter of the hard state and no other. */
 TEST(storage_check, a15_no_run_of_interrupted_starts_is_refused)
 {
     static const unsigned levels[] = {WAL_LEVEL_SYNC, WAL_LEVEL_BYRL};
     for (size_t i = 0; i < sizeof levels / sizeof levels[0]; i++) {
         struct solo s;
-        struct err e;
         struct random random = random_seeded(i + 1);
         solo_open(&s, (struct solo_options){.wal_level = levels[i]});
         solo_run(&s, START_MS);
@@ -285,13 +298,7 @@ TEST(storage_check, a15_no_run_of_interrupted_starts_is_refused)
             test_context("level %u, %u calls", levels[i], (unsigned)calls);
             solo_crash(&s, false);
             for (unsigned repeat = 0; repeat < 2 && !starts; repeat++) {
-                fake_disk_stop_after(s.disk, calls);
-                starts = solo_try_start(&s, &e);
-                if (starts) {
-                    solo_crash(&s, false);
-                }
-                fake_disk_power_fail(s.disk, &random);
-                fake_disk_clear_faults(s.disk);
+                starts = interrupt_start(&s, calls, &random);
             }
             solo_start(&s);
         }
