@@ -114,7 +114,9 @@ static void add_address(const struct member *m, struct addresses *a, const char 
 void member_dial(struct member *m)
 {
     if (member_copy_is_hidden(m)) {
-        m->host.dial(m->host.context, (const char *const[]){m->copy.address}, 1);
+        /* Another member may have that address now, and would store this start. */
+        size_t count = m->copy.phase == COPY_FOUND ? 0 : 1;
+        m->host.dial(m->host.context, (const char *const[]){m->copy.address}, count);
         return;
     }
     struct addresses a = {.count = 0};
@@ -150,6 +152,7 @@ void member_peer_up(struct member *m, const struct peer_hello *hello)
         m->host.disconnect(m->host.context, hello->directory_id, "too many peers");
         return;
     }
+    member_copy_linked(m);
     member_hello_note(p, hello);
     p->connected = true;
     p->unreachable = false;

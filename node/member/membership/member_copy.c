@@ -42,27 +42,37 @@ void member_copy_begin(struct member *m)
 void member_copy_tick(struct member *m)
 {
     if (m->now_ms >= member_copy_deadline_ms(m)) {
-        m->copy.phase = COPY_NONE;
+        m->copy.phase = m->copy.phase == COPY_FOUND ? COPY_FOUND : COPY_UNANSWERED;
+        m->copy.until_ms = UINT64_MAX;
         member_dial(m);
     }
 }
 
 uint64_t member_copy_deadline_ms(const struct member *m)
 {
-    bool asks = m->copy.phase == COPY_ASKING && m->state != MEMBER_OPENING;
-    return asks ? m->copy.until_ms : UINT64_MAX;
+    bool is_timed = member_copy_is_hidden(m) && m->state != MEMBER_OPENING;
+    return is_timed ? m->copy.until_ms : UINT64_MAX;
 }
 
 bool member_copy_is_hidden(const struct member *m)
 {
-    return m->copy.phase != COPY_NONE;
+    return m->copy.phase == COPY_ASKING || m->copy.phase == COPY_FOUND;
+}
+
+void member_copy_linked(struct member *m)
+{
+    if (m->copy.phase == COPY_UNANSWERED) {
+        m->copy.phase = COPY_NONE;
+    }
 }
 
 void member_copy_hear(struct member *m, uint64_t peer_id)
 {
-    if (m->copy.phase == COPY_ASKING && peer_id == member_hard(m)->directory_id) {
+    bool is_open = m->copy.phase == COPY_ASKING || m->copy.phase == COPY_UNANSWERED;
+    if (is_open && peer_id == member_hard(m)->directory_id) {
         char text[ERR_TEXT_SIZE];
         m->copy.phase = COPY_FOUND;
+        m->copy.until_ms = m->now_ms; /* the next tick ends the dialling, outside this handshake */
         (void)member_copy_message(m, text, sizeof text);
         log_error(m->log, "node", "directory-copied", "reason=\"%s\"", text);
     }

@@ -2,11 +2,11 @@
 /* Keeps a copy of a running member's directory from taking that member's place (safety-rules.md
  * B9). The copy has the later start, so under B2 alone the peers would refuse the original.
  *
- *   start at another address ──► ASKING ─┬─ silence at the old address ──► NONE (the node has moved)
- *                                        └─ its own id answers there ────► FOUND
+ *   start at another address ──► ASKING ── silence ──► UNANSWERED ── a link ──► NONE (it has moved)
+ *                                  └───── it hears its own id ─┴──────────────► FOUND
  *
- * While ASKING, and in FOUND until the process ends, the node is hidden: it dials only its old
- * address and refuses every link, so no peer stores its start. */
+ * While ASKING, and in FOUND until the process ends, the node is hidden: it refuses every link,
+ * so no peer stores its start. It dials only its old address, and only while ASKING. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_COPY_H
 #define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_COPY_H
 
@@ -16,8 +16,8 @@
 enum { MEMBER_COPY_ASK_MS = 1000 };
 
 struct member_copy {
-    enum { COPY_NONE, COPY_ASKING, COPY_FOUND } phase;
-    uint64_t until_ms;                        /* the end of ASKING */
+    enum { COPY_NONE, COPY_ASKING, COPY_UNANSWERED, COPY_FOUND } phase;
+    uint64_t until_ms;                        /* the end of the dialling */
     char address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* where the cluster knows this directory */
 };
 
@@ -27,6 +27,8 @@ void member_copy_tick(struct member *m);
 uint64_t member_copy_deadline_ms(const struct member *m);
 bool member_copy_is_hidden(const struct member *m);
 
+/* Call it when a link is up. */
+void member_copy_linked(struct member *m);
 /* Call it for each node that sends a hello or a refusal. */
 void member_copy_hear(struct member *m, uint64_t peer_id);
 /* Turns the judgement into a refusal if this node is hidden, or if the sender has the id of a peer
