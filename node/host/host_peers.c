@@ -3,8 +3,8 @@
 #include "node/host/host_peers.h"
 
 #include "node/access/user_report.h"
-#include "node/disk/storage.h"
 #include "node/member/member.h"
+#include "node/member/member_durable.h"
 #include "rpc/net_address.h"
 
 #define WAYS_ON "start all nodes with --certs-dir ('tidemark cert create'), or all with --insecure"
@@ -66,7 +66,7 @@ enum err_code host_peers_check_voters(const struct config *c, const struct membe
                                       bool has_users, struct err *e)
 {
     const struct configuration *members = member_configuration(m);
-    uint64_t own_id = storage_hard(member_storage(m))->directory_id;
+    uint64_t own_id = member_hard(m)->directory_id;
     enum err_code code = ERR_OK;
     for (size_t i = 0; code == ERR_OK && i < members->count; i++) {
         uint64_t id = members->servers[i].id;
