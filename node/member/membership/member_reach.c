@@ -45,7 +45,9 @@ const struct member_answer *member_reach_answer(const struct member *m, size_t p
 {
     CHECK(position < MEMBER_ANSWERS_MAX);
     const struct member_answer *a = &m->reach.answers[position];
-    return m->now_ms < a->until_ms ? a : NULL;
+    /* A copy that has found its original dials no more, so that answer does not expire. */
+    bool is_original = m->copy.phase == COPY_FOUND && a->id == member_hard(m)->directory_id;
+    return m->now_ms < a->until_ms || is_original ? a : NULL;
 }
 
 /* --- an empty node --- */
