@@ -2,7 +2,8 @@
 """The upgrade from release 0.6.0 with real processes: upgrade_0_6.py PROGRAMS [unittest options]
 
 Clusters beyond loopback take the steps of the changelog under load, go back, and are finalized. No
-write of the upgrade may fail. The release's backup, dump, export and archive must give the same rows.
+write of the upgrade may fail. The release's backup, dump, export and archive must give the same
+rows.
 """
 
 import signal
