@@ -47,3 +47,6 @@ tidemark_add_ctest(sim.replicas.tier sim 600 simulator --replicas 1 --tier --see
 tidemark_add_ctest(sim.replicas.ahead sim 600 simulator --replicas 2 --first 416341508 --seeds 1)
 # For erasure.py. It is here because it needs the formats of both the logs and the parts.
 tidemark_program(NAME tidemark-decode SOURCES main_decode.c DEPS tsdb wal proto io base)
+# With sanitizers these need minutes of processor time, so they get the limit of the simulator runs.
+math(EXPR long_timeout "600 * ${TIDEMARK_TIMEOUT_FACTOR}")
+set_tests_properties(unit.sim.ledger unit.sim.lost_tail PROPERTIES TIMEOUT ${long_timeout})
