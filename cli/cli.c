@@ -69,11 +69,6 @@ static const struct flag_definition global_flags[] = {
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_INSTANCE_ROLE",
      .help = "for a bucket, use the role of this EC2 instance if there are no other credentials"},
-    {.name = "strict-profiles",
-     .type = FLAG_SWITCH,
-     .environment = "TIDEMARK_STRICT_PROFILES",
-     .help = "if an AWS profile has several sources of credentials or several endpoints, choose "
-             "among them as AWS's tools do"},
     {.name = "quiet",
      .type = FLAG_SWITCH,
      .environment = "TIDEMARK_QUIET",

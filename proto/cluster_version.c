@@ -32,7 +32,7 @@ enum err_code cluster_version_refuse(struct err *e, enum err_code code, uint32_t
 
 void cluster_version_put(struct buf *body, uint32_t version)
 {
-    CHECK(version >= CLUSTER_VERSION_MIN);
+    CHECK(version >= CLUSTER_VERSION_1);
     wire_put_uint(body, FIELD_VERSION, version);
 }
 

@@ -20,7 +20,10 @@
  * - A request that the old release refuses is refused with the same error code. The code is part
  *   of the replicated state. The text is free.
  * - A request field that the old release does not know is ignored when the command is applied.
- *   The node that receives the request from the client refuses it before it proposes it. */
+ *   The node that receives the request from the client refuses it before it proposes it.
+ *
+ * Code that applies an entry or reads a file keeps its tests of the version for ever. Code that
+ * serves or proposes needs none for the versions up to CLUSTER_VERSION_MIN. */
 #ifndef TIDEMARK_PROTO_CLUSTER_VERSION_H
 #define TIDEMARK_PROTO_CLUSTER_VERSION_H
 
@@ -37,8 +40,9 @@ enum {
     CLUSTER_VERSION_5 = 5,
     CLUSTER_VERSION_6 = 6,
     CLUSTER_VERSION_7 = 7,
-    /* The range of cluster versions that this program supports. */
-    CLUSTER_VERSION_MIN = CLUSTER_VERSION_1,
+    /* The range of cluster versions at which this program serves clients. It applies and reads all
+     * versions up to the highest, so that older data still opens. */
+    CLUSTER_VERSION_MIN = CLUSTER_VERSION_6,
     CLUSTER_VERSION_MAX = CLUSTER_VERSION_7,
 };
 

@@ -251,11 +251,11 @@ static bool choose_seed(struct planner *p)
                       "'tidemarkd restore'",
                       r->name);
     }
-    if (r->cluster_version < CLUSTER_VERSION_6) {
+    if (r->cluster_version < CLUSTER_VERSION_MIN) {
         return decide(
             p, RECOVERY_STEP_REFUSE,
-            "a recovery needs cluster version 6, because older nodes cannot be fenced; run "
-            "'tidemark upgrade finalize', or without a majority 'tidemarkd salvage' on %s",
+            "a recovery needs cluster version 6, because older nodes cannot be fenced; start a "
+            "majority with --upgrade-data, or else run 'tidemarkd salvage' on %s",
             r->name);
     }
     return r->damaged && p->wish->from == NULL &&

@@ -99,9 +99,7 @@ enum err_code backup_commands_try(struct cli *cli, const char *place, uint64_t u
                            "--name=rehearsal",
                            "--wal-segment-size=4MiB",
                            flag_switch(cli->flags, "instance-role") ? "--instance-role=true"
-                                                                    : "--instance-role=false",
-                           flag_switch(cli->flags, "strict-profiles") ? "--strict-profiles=true"
-                                                                      : "--strict-profiles=false"};
+                                                                    : "--instance-role=false"};
     size_t count = sizeof fixed / sizeof fixed[0];
     size_t archive_count = until != 0 ? flag_list_count(cli->flags, "archive") : 0;
     const char **words = mem_array(count + (2 * archive_count) + 2, sizeof *words);

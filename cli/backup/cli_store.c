@@ -25,7 +25,6 @@ struct object_store *cli_store_open(struct cli *cli)
         &(struct s3_sources){.io = io_posix(),
                              .environment = cli->environment,
                              .allows_instance_role = flag_switch(cli->flags, "instance-role"),
-                             .has_strict_profiles = flag_switch(cli->flags, "strict-profiles"),
                              .warn = note_warning,
                              .context = cli});
     s->patience = (struct object_patience){

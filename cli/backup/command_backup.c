@@ -13,7 +13,6 @@
 #include "io/io_posix.h"
 #include "io/private_tmp.h"
 #include "proto/backup_request.h"
-#include "proto/cluster_version.h"
 #include "proto/message.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire_message.h"
@@ -395,9 +394,6 @@ static void note_archived(const struct copy *c)
 static void record(struct cli *cli, const Tidemark__V1__BackupDescription *d, bool is_verified)
 {
     enum { RECORD_TIMEOUT_MS = 5000 };
-    if (d->cluster_version < CLUSTER_VERSION_4) {
-        return;
-    }
     struct buf message = {0};
     struct buf reply = {0};
     struct err e;
@@ -577,13 +573,10 @@ static const struct flag_definition verify_flags[] = {
 
 enum cli_exit backup_commands_take(struct cli *cli, const char *target)
 {
-    char *argv[5] = {message_text("backup")};
+    char *argv[4] = {message_text("backup")};
     int argc = 1;
     if (flag_switch(cli->flags, "instance-role")) {
         argv[argc++] = message_text("--instance-role");
-    }
-    if (flag_switch(cli->flags, "strict-profiles")) {
-        argv[argc++] = message_text("--strict-profiles");
     }
     argv[argc++] = message_text("--");
     argv[argc++] = message_text(target);

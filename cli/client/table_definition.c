@@ -19,7 +19,7 @@ static enum err_code append_page(struct cli *cli, Tidemark__V1__ListTablesReques
                                  struct buf *token, struct buf *pages, struct err *e)
 {
     request.page_size = LIMIT_TABLES_MAX; /* the node also limits the bytes of a page */
-    request.all_kinds = 1;
+    request.for_release_0_6 = 1;
     request.page_token = (ProtobufCBinaryData){.len = token->size, .data = token->data};
     ProtobufCMessage *message = NULL;
     enum err_code code = cli_ask(cli, "/tidemark.v1.Admin/ListTables", &request.base,
@@ -28,11 +28,6 @@ static enum err_code append_page(struct cli *cli, Tidemark__V1__ListTablesReques
         return code;
     }
     Tidemark__V1__ListTablesResponse *page = (Tidemark__V1__ListTablesResponse *)message;
-    /* A node of release 0.1.0 ignores the token and lists all tables. This happens if the client
-     * changes nodes between two pages, and that response replaces the earlier pages. */
-    if (token->size > 0 && !page->paged) {
-        buf_reset(pages);
-    }
     cluster_pack(message, pages);
     buf_reset(token);
     buf_put_bytes(token, bytes_of(page->next_page_token.data, page->next_page_token.len));

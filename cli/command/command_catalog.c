@@ -318,7 +318,7 @@ static enum cli_exit run_table_drop(struct cli *cli)
 
 static void put_storage(struct record_writer *w, const Tidemark__V1__TableStorage *s)
 {
-    if (s == NULL) { /* an older node sends no storage statistics */
+    if (s == NULL) {
         record_null(w);
         record_null(w);
         record_null(w);

@@ -69,10 +69,6 @@ static enum cli_exit change(struct cli *cli, const char *path, const ProtobufCMe
     }
     buf_deinit(&packed);
     buf_deinit(&reply);
-    if (code == ERR_UNSUPPORTED) {
-        (void)err_wrap(&e, "the node runs an older release; upgrade every node, then run `tidemark "
-                           "upgrade finalize`");
-    }
     if (code != ERR_OK && !echoed) {
         return cli_fail_change(cli, &e, ambiguous);
     }
@@ -114,8 +110,6 @@ static enum cli_exit run_promote(struct cli *cli)
     Tidemark__V1__PromoteNodeRequest request;
     tidemark__v1__promote_node_request__init(&request);
     request.name = (char *)(uintptr_t)cli_argument(cli, 0);
-    /* A read replica has its own method. An older node would ignore a new request field and make
-     * the replica a voter. */
     const char *path = flag_switch(cli->flags, "read-replica")
                            ? "/tidemark.v1.Admin/PromoteReadReplica"
                            : "/tidemark.v1.Admin/PromoteNode";

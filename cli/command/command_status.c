@@ -377,7 +377,7 @@ static void put_json_latency(struct json_writer *j, const char *key,
                              const Tidemark__V1__LogLatency *l)
 {
     json_key(j, key);
-    if (l == NULL) { /* an older node sends no latencies */
+    if (l == NULL) {
         json_null(j);
         return;
     }

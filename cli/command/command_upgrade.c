@@ -16,12 +16,6 @@ struct summary {
     struct buf blockers;
 };
 
-/* Treats a missing version as version 1, because release 0.1.0 sends none. */
-static uint32_t or_first(uint32_t version)
-{
-    return version == 0 ? CLUSTER_VERSION_1 : version;
-}
-
 static bool is_reachable(const Tidemark__V1__NodeStatusResponse *n)
 {
     return n->role != TIDEMARK__V1__ROLE__ROLE_UNREACHABLE;
@@ -32,11 +26,9 @@ static const char *name_of(const Tidemark__V1__NodeStatusResponse *n)
     return n->self == NULL ? "" : n->self->name;
 }
 
-/* Summarizes the members' versions. 'newest' is a lower bound for the result's field of that
- * name. */
-static struct summary summarize(const Tidemark__V1__ClusterStatusResponse *status, uint32_t newest)
+static struct summary summarize(const Tidemark__V1__ClusterStatusResponse *status)
 {
-    struct summary s = {.version = CLUSTER_VERSION_1, .newest = newest};
+    struct summary s = {0};
     for (size_t i = 0; i < status->n_nodes; i++) {
         const Tidemark__V1__NodeStatusResponse *n = status->nodes[i];
         s.version = n->cluster_version > s.version ? n->cluster_version : s.version;
@@ -47,7 +39,7 @@ static struct summary summarize(const Tidemark__V1__ClusterStatusResponse *statu
         const char *separator = s.blockers.size == 0 ? "" : ", ";
         if (!is_reachable(n)) {
             buf_printf(&s.blockers, "%s%s is unreachable", separator, name_of(n));
-        } else if (or_first(n->cluster_version_max) < s.newest) {
+        } else if (n->cluster_version_max < s.newest) {
             buf_printf(&s.blockers, "%s%s runs tidemarkd %s", separator, name_of(n), n->version);
         }
     }
@@ -69,12 +61,12 @@ static void put_node(struct record_writer *w, const Tidemark__V1__NodeStatusResp
         return;
     }
     record_str(w, n->version);
-    record_uint(w, or_first(n->cluster_version_min));
-    record_uint(w, or_first(n->cluster_version_max));
-    if (n->cluster_version == 0 && n->cluster_version_max != 0) {
+    record_uint(w, n->cluster_version_min);
+    record_uint(w, n->cluster_version_max);
+    if (n->cluster_version == 0) {
         record_null(w); /* the node is still opening its directory */
     } else {
-        record_uint(w, or_first(n->cluster_version));
+        record_uint(w, n->cluster_version);
     }
 }
 
@@ -104,7 +96,7 @@ static enum cli_exit run_status(struct cli *cli)
     if (cluster_view_ask(cli, &status, &e) != ERR_OK) {
         return cli_fail(cli, &e);
     }
-    struct summary s = summarize(status, CLUSTER_VERSION_1);
+    struct summary s = summarize(status);
     struct record_writer *w = cli_list(cli, "nodes", columns, 5);
     struct json_writer *json = record_json(w);
     if (json != NULL) {
@@ -124,16 +116,16 @@ static enum cli_exit run_status(struct cli *cli)
 
 /* --- upgrade finalize --- */
 
-/* An old node cannot name the members that block a version which it does not know, so the client
- * does. The version is the highest that a member supports, and at least 'newest'. */
-static bool explain_old_node(struct cli *cli, uint32_t newest, struct err *e)
+/* A leader that is not upgraded yet takes its own version for the highest, and reports success. So
+ * the client names the members that block a higher one. */
+static bool find_blockers(struct cli *cli, struct err *e)
 {
     Tidemark__V1__ClusterStatusResponse *status = NULL;
     struct err unused;
     if (cluster_view_ask(cli, &status, &unused) != ERR_OK) {
         return false;
     }
-    struct summary s = summarize(status, newest);
+    struct summary s = summarize(status);
     bool is_blocked = s.version < s.newest && s.blockers.size > 0;
     if (is_blocked) {
         (void)err_set(e, ERR_STATE,
@@ -161,16 +153,13 @@ static enum cli_exit run_finalize(struct cli *cli)
     enum err_code code =
         cli_ask(cli, "/tidemark.v1.Admin/FinalizeUpgrade", &request.base,
                 &tidemark__v1__finalize_upgrade_response__descriptor, &message, &e);
-    if (code == ERR_UNSUPPORTED) {
-        (void)explain_old_node(cli, CLUSTER_VERSION_2, &e); /* release 0.1.0 lacks the method */
-    }
     if (code != ERR_OK) {
         return cli_fail(cli, &e);
     }
     Tidemark__V1__FinalizeUpgradeResponse *response =
         (Tidemark__V1__FinalizeUpgradeResponse *)message;
     if (!response->raised && response->cluster_version < CLUSTER_VERSION_MAX &&
-        explain_old_node(cli, response->cluster_version, &e)) {
+        find_blockers(cli, &e)) {
         tidemark__v1__finalize_upgrade_response__free_unpacked(response, NULL);
         return cli_fail(cli, &e);
     }

@@ -145,7 +145,7 @@ static enum err_code send_batch(struct import *m, struct err *e)
     m->batch_count = 0;
     enum err_code code = import_sender_run(m->sender, 0, e);
     import_progress_show(&m->report, m->cli, false);
-    return code == ERR_OK ? check_rejects(m, e) : json_flags_explain(&m->json, e);
+    return code == ERR_OK ? check_rejects(m, e) : code;
 }
 
 static enum err_code take_record(struct import *m, enum json_step step, struct err *why,
@@ -257,9 +257,7 @@ static enum err_code run(struct import *m, struct err *e)
 {
     const struct flag_set *flags = m->cli->flags;
     struct import_sender_options options = {
-        .cluster = m->cli->cluster,
-        .report = &m->report,
-        .method = m->json.given != NULL ? IMPORT_WRITE_JSON_WITH_OPTIONS : IMPORT_WRITE_JSON};
+        .cluster = m->cli->cluster, .report = &m->report, .method = IMPORT_WRITE_JSON};
     if (import_text_open(&m->text, cli_argument(m->cli, 0), flag_text(flags, "encoding"), e) !=
             ERR_OK ||
         check_format(m, e) != ERR_OK || check_table(m, e) != ERR_OK ||

@@ -139,38 +139,13 @@ static enum err_code detect(struct import *m, struct err *e)
 
 /* --- the table --- */
 
-/* Probes whether the node supports WriteRows, which older nodes lack. Other errors are ignored
- * here, and recur when the rows are sent. */
-static bool takes_text_rows(struct import *m)
-{
-    struct buf message = {0};
-    struct buf answer = {0};
-    wire_put_str(&message, PB_WRITE_ROWS_REQUEST_DATABASE, m->name->database);
-    wire_put_str(&message, PB_WRITE_ROWS_REQUEST_TABLE, m->name->table);
-    struct cluster_request request = {.path = "/tidemark.v1.Data/WriteRows",
-                                      .message = buf_bytes(&message)};
-    struct err e = {0};
-    enum err_code code = cluster_call(m->cli->cluster, &request, &answer, NULL, &e);
-    buf_deinit(&message);
-    buf_deinit(&answer);
-    return code != ERR_UNSUPPORTED;
-}
-
 static enum err_code look_up(struct import *m, struct err *e)
 {
     enum err_code code = table_lookup(m->cli, m->name, false, &m->lookup, e);
-    if (code != ERR_OK || !m->lookup.table->needs_sql) {
-        return code;
-    }
-    if (!table_stores_rows(m->lookup.table)) {
+    if (code == ERR_OK && m->lookup.table->needs_sql && !table_stores_rows(m->lookup.table)) {
         return table_refer_to_sql(m->lookup.table, "import into a table", e);
     }
-    return takes_text_rows(m)
-               ? ERR_OK
-               : table_refer_to_sql(m->lookup.table,
-                                    "use COPY in SQL, or upgrade the nodes, which are too old to "
-                                    "import a file into it",
-                                    e);
+    return code;
 }
 
 static enum err_code find_table(struct import *m, struct err *e)

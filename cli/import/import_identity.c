@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "cli/client/cluster_view.h"
-#include "proto/cluster_version.h"
 
 enum { RETRY_MS = 100 };
 
@@ -25,7 +24,6 @@ static enum err_code ask(struct cluster *c, size_t endpoint, struct sighting *ou
     }
     const Tidemark__V1__NodeStatusResponse *n = (const Tidemark__V1__NodeStatusResponse *)message;
     out->identity.cluster_id = n->cluster_id;
-    out->identity.can_recover = n->cluster_version_max >= CLUSTER_VERSION_6;
     out->is_fenced = n->role == TIDEMARK__V1__ROLE__ROLE_FENCED;
     out->is_active = cluster_view_is_active(n);
     protobuf_c_message_free_unpacked(message, NULL);
@@ -77,9 +75,6 @@ enum err_code import_identity_confirm(struct cluster *c, const struct import_ide
     struct err why;
     bool has_told = ask(c, endpoint, &seen, &why) == ERR_OK &&
                     (seen.is_fenced || seen.identity.cluster_id != 0);
-    if (!has_told && !first->can_recover) {
-        return ERR_OK;
-    }
     if (!has_told && (ask_active(c, &seen, &why) != ERR_OK || seen.identity.cluster_id == 0)) {
         return err_set(e, ERR_UNKNOWN_OUTCOME,
                        "the rows were acknowledged, but no node confirms that cluster %016" PRIx64

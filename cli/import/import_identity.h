@@ -8,7 +8,6 @@
 
 struct import_identity {
     uint64_t cluster_id; /* 0: the server does not tell it to this client, so nothing is checked */
-    bool can_recover;    /* the server's release has disaster recovery */
 };
 
 /* Call it before the first row is sent. Fails if no node gives its status within the timeout. */

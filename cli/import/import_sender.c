@@ -23,7 +23,6 @@ static const char *const paths[] = {
     [IMPORT_WRITE_LINES] = "/tidemark.v1.Data/WriteLines",
     [IMPORT_WRITE_ROWS] = "/tidemark.v1.Data/WriteRows",
     [IMPORT_WRITE_JSON] = "/tidemark.v1.Data/WriteJson",
-    [IMPORT_WRITE_JSON_WITH_OPTIONS] = JSON_FLAGS_PATH,
 };
 
 _Static_assert((int)PB_WRITE_LINES_REQUEST_REPEATED == (int)PB_WRITE_ROWS_REQUEST_REPEATED &&

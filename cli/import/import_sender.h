@@ -23,8 +23,7 @@ enum import_method {
     IMPORT_WRITE,
     IMPORT_WRITE_LINES,
     IMPORT_WRITE_ROWS,
-    IMPORT_WRITE_JSON,
-    IMPORT_WRITE_JSON_WITH_OPTIONS
+    IMPORT_WRITE_JSON
 }; /* methods of the service tidemark.v1.Data */
 
 struct import_sender_options {

@@ -48,12 +48,3 @@ void json_flags_put(const struct json_flags *f, struct buf *request)
         }
     }
 }
-
-enum err_code json_flags_explain(const struct json_flags *f, struct err *e)
-{
-    if (e->code != ERR_UNSUPPORTED || f->given == NULL) {
-        return e->code;
-    }
-    return err_wrap(e, "--%s needs release 0.5.0 on the node; upgrade it, or leave the option out",
-                    f->given);
-}

@@ -7,17 +7,12 @@
 #include "cli/flag_set.h"
 #include "proto/ingest/json_request.h"
 
-#define JSON_FLAGS_PATH "/tidemark.v1.Data/WriteJsonWithOptions"
-
 struct json_flags {
     const char *values[JSON_OPTION_COUNT]; /* borrowed from the command line; NULL: not sent */
-    const char
-        *given; /* a flag that the user has set, so the call needs JSON_FLAGS_PATH; or NULL */
+    const char *given;                     /* a flag that the user has set, or NULL */
 };
 
 struct json_flags json_flags_read(const struct flag_set *flags);
 void json_flags_put(const struct json_flags *f, struct buf *request);
-/* Rewrites the error of a node that is too old for the flags. Returns the code of 'e'. */
-enum err_code json_flags_explain(const struct json_flags *f, struct err *e);
 
 #endif

@@ -315,16 +315,15 @@ static enum err_code send_members(struct mqtt_batch *b, const struct mqtt_route 
         request.path = "/tidemark.v1.Data/WriteLines";
         put_lines_request(b, route);
     } else {
-        request.path = route->json.given != NULL ? JSON_FLAGS_PATH : "/tidemark.v1.Data/WriteJson";
+        request.path = "/tidemark.v1.Data/WriteJson";
         put_json_request(b, route);
     }
     request.message = buf_bytes(&b->request);
-    enum err_code code = b->options.call(b->options.owner, &request, &b->answer, e);
-    return code == ERR_UNSUPPORTED ? json_flags_explain(&route->json, e) : code;
+    return b->options.call(b->options.owner, &request, &b->answer, e);
 }
 
-/* Reports the counts of rejected and mixed messages to the node. Errors, such as from an old node,
- * are ignored: the subscriber's own log and metrics have the same counts. 'table' may be NULL. */
+/* Reports the counts of rejected and mixed messages to the node. Errors are ignored: the
+ * subscriber's own log and metrics have the same counts. 'table' may be NULL. */
 static void report(struct mqtt_batch *b, const char *database, const char *table,
                    struct unreported *counts)
 {
@@ -337,8 +336,9 @@ static void report(struct mqtt_batch *b, const char *database, const char *table
     wire_put_str(&b->request, PB_WRITE_JSON_REQUEST_TABLE, table == NULL ? "" : table);
     wire_put_uint(&b->request, PB_WRITE_JSON_REQUEST_REJECTED_MESSAGES, counts->rejected);
     wire_put_uint(&b->request, PB_WRITE_JSON_REQUEST_MIXED_MESSAGES, counts->mixed);
-    const struct cluster_request request = {
-        .path = JSON_FLAGS_PATH, .message = buf_bytes(&b->request), .manner = CLUSTER_SLOW};
+    const struct cluster_request request = {.path = "/tidemark.v1.Data/WriteJson",
+                                            .message = buf_bytes(&b->request),
+                                            .manner = CLUSTER_SLOW};
     struct err ignored;
     (void)b->options.call(b->options.owner, &request, &b->answer, &ignored);
     *counts = (struct unreported){0};

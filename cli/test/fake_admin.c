@@ -111,15 +111,13 @@ void fake_list_tables(struct server *s, struct grpc_call *call, struct bytes mes
     tidemark__v1__list_tables_response__init(&r);
     r.tables = all ? s->fake->tables : &table;
     r.n_tables = all ? s->fake->table_count : table == NULL ? 0 : 1;
-    /* One table a page. At a table named "old" the fake answers like a node without pages. */
+    /* One table a page. */
     uint8_t place = request->page_token.len == 0 ? 0 : request->page_token.data[0];
     uint8_t next = (uint8_t)(place + 1);
-    if (request->page_size > 0 && place < r.n_tables &&
-        strcmp(r.tables[place]->table, "old") != 0) {
+    if (request->page_size > 0 && place < r.n_tables) {
         r.next_page_token = (ProtobufCBinaryData){.len = next < r.n_tables ? 1 : 0, .data = &next};
         r.tables += place;
         r.n_tables = 1;
-        r.paged = true;
     }
     fake_reply(call, &r.base);
     tidemark__v1__list_tables_request__free_unpacked(request, NULL);

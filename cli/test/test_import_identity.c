@@ -44,18 +44,17 @@ static enum err_code confirm(struct fixture *f, struct import_identity first, si
 TEST(import_identity, the_leader_answers_for_a_silent_node)
 {
     struct fixture f = begin(1, ALWAYS, GRPC_UNAVAILABLE);
-    EXPECT_OK(confirm(&f, (struct import_identity){FAKE_ID, true}, 1));
-    EXPECT_ERR(confirm(&f, (struct import_identity){FAKE_ID + 1, true}, 1), ERR_UNKNOWN_OUTCOME);
+    EXPECT_OK(confirm(&f, (struct import_identity){FAKE_ID}, 1));
+    EXPECT_ERR(confirm(&f, (struct import_identity){FAKE_ID + 1}, 1), ERR_UNKNOWN_OUTCOME);
     EXPECT_CONTAINS(f.err.text, "another cluster has replaced");
     end(&f);
 }
 
-TEST(import_identity, without_a_leader_only_a_release_without_recovery_is_trusted)
+TEST(import_identity, without_a_leader_the_outcome_is_unknown)
 {
     struct fixture f = begin(0, ALWAYS, GRPC_UNAVAILABLE);
     cluster_limit_timeout(f.cluster, 300);
-    EXPECT_OK(confirm(&f, (struct import_identity){FAKE_ID, false}, 0));
-    EXPECT_ERR(confirm(&f, (struct import_identity){FAKE_ID, true}, 0), ERR_UNKNOWN_OUTCOME);
+    EXPECT_ERR(confirm(&f, (struct import_identity){FAKE_ID}, 0), ERR_UNKNOWN_OUTCOME);
     EXPECT_CONTAINS(f.err.text, "otherwise check the tables");
     end(&f);
 }

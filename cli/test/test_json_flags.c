@@ -6,7 +6,7 @@
 
 #define ROUTE MQTT_FIXTURE_BROKER "[topics.a]\ntopic = 'a'\ntable = 'd.t'\n"
 
-TEST(json_flags, they_become_options_that_an_old_node_must_refuse)
+TEST(json_flags, they_become_options)
 {
     struct mqtt_fixture f;
     REQUIRE_OK(mqtt_fixture_read(&f, bytes_str(ROUTE "missing = []\nskip = ['a', 'b']")));
@@ -17,15 +17,12 @@ TEST(json_flags, they_become_options_that_an_old_node_must_refuse)
     EXPECT(r.options[JSON_OPTION_MISSING].data != NULL);
     EXPECT(bytes_equal(r.options[JSON_OPTION_SKIP], bytes_str("a,b")));
     EXPECT(r.options[JSON_OPTION_ROUND_TIME].data == NULL);
-    (void)err_set(&f.e, ERR_UNSUPPORTED, "no such method");
-    EXPECT_ERR(json_flags_explain(&f.config.routes[0].json, &f.e), ERR_UNSUPPORTED);
-    EXPECT(strstr(f.e.text, "--skip needs release 0.5.0") != NULL);
     json_request_deinit(&r);
     buf_deinit(&message);
     mqtt_fixture_deinit(&f);
 }
 
-TEST(json_flags, defaults_need_no_new_node)
+TEST(json_flags, defaults_count_as_not_given)
 {
     struct mqtt_fixture f;
     REQUIRE_OK(mqtt_fixture_read(&f, bytes_str(ROUTE "round-time = false")));

@@ -12,7 +12,6 @@
 #include "ingest/json/json_parts.h"
 #include "ingest/lines/line_table.h"
 #include "ingest/lines/line_value.h"
-#include "proto/cluster_version.h"
 #include "tsdb/apply/loss_account.h"
 #include "tsdb/catalog/table_field.h"
 #include "tsdb/catalog/time_unit.h"
@@ -393,7 +392,7 @@ static enum err_code add_field(struct json_records *j, struct json_column *c,
         return ERR_INVALID;
     }
     if (c->target == JSON_TO_NEW) {
-        c->type = line_value_type(json_records_line_type(v->type), CLUSTER_VERSION_2);
+        c->type = line_value_type(json_records_line_type(v->type));
     }
     if (j->values.options.keeps_good_fields &&
         json_fit_check(&j->columns, c, v, j->values.io, e) != ERR_OK) {

@@ -456,7 +456,7 @@ static enum err_code check_database(const struct line_batch *b, struct err *e)
                        (const char *)name.data);
     }
     return catalog_database_count(b->tables.catalog) < LIMIT_DATABASES_MAX
-               ? schema_check_database(b->tables.cluster_version, name, e)
+               ? schema_check_database(CLUSTER_VERSION_MIN, name, e)
                : err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
 }
 
@@ -595,16 +595,6 @@ static void refuse_points(struct line_batch *b, const struct err *why)
     }
 }
 
-static void refuse_for_version(struct line_batch *b, size_t start)
-{
-    const struct line_source *source = b->source;
-    struct err why;
-    (void)cluster_version_refuse(&why, ERR_STATE, source->cluster_version, "the table \"%.*s\"",
-                                 line_table_shown(source->table), (const char *)source->table.data);
-    source->start(source->self, NULL, start);
-    refuse_points(b, &why);
-}
-
 static enum err_code read_source(struct line_batch *b, size_t start, size_t end, struct err *e)
 {
     const struct line_source *source = b->source;
@@ -612,10 +602,6 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     struct err why = {0};
     b->table = NULL;
     b->fields.type_conflict = false;
-    if (b->tables.cluster_version < source->cluster_version) {
-        refuse_for_version(b, start);
-        return ERR_OK;
-    }
     enum err_code code = line_tables_find(&b->tables, source->table, &t, &why);
     if (code == ERR_UNSUPPORTED) {
         add_to_spans(b, (struct line_span){.start = start, .end = end});
@@ -623,7 +609,7 @@ static enum err_code read_source(struct line_batch *b, size_t start, size_t end,
     }
     if (code == ERR_OK && t->draft.table == NULL && source->define == NULL) {
         row_draft_name_time(&t->draft, source->time_name);
-        code = schema_check_name(b->tables.cluster_version, "time", source->time_name, &why);
+        code = schema_check_name(CLUSTER_VERSION_MIN, "time", source->time_name, &why);
     }
     if (code != ERR_OK) {
         return err_set_caused(e, code, why.cause, "%s", why.text);

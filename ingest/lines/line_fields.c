@@ -58,9 +58,8 @@ static bool is_suffixed(const struct draft_column *c)
 /* Whether a new column records that it holds a field whose name has that size. */
 static bool needs_record(const struct line_tables *set, const struct draft_column *c, size_t size)
 {
-    return set->cluster_version >= CLUSTER_VERSION_6 &&
-           (size < c->name.size ||
-            (!set->has_stored_names && point_name_stem(POINT_FIELD, c->name).size > 0));
+    return size < c->name.size ||
+           (!set->has_stored_names && point_name_stem(POINT_FIELD, c->name).size > 0);
 }
 
 /* Adds suffixes to a field name until it differs from the timestamp column, all tags and the
@@ -97,8 +96,8 @@ static enum err_code begin_column(const struct reading *in, struct draft_column 
                        line_table_shown(c->name), (const char *)c->name.data, LIMIT_COLUMNS_MAX);
     }
     in->fields->fresh_count++;
-    c->type = line_value_type(type, in->set->cluster_version);
-    enum err_code code = schema_check_name(in->set->cluster_version, "field", c->name, e);
+    c->type = line_value_type(type);
+    enum err_code code = schema_check_name(CLUSTER_VERSION_MIN, "field", c->name, e);
     return code == ERR_OK ? line_limits_take_column(&in->set->limits, e) : code;
 }
 
@@ -112,9 +111,6 @@ static enum err_code convert(const struct reading *in, const struct draft_column
         (c->characters_max == 0 ||
          value_check_characters(f->text, c->characters_max, e) == ERR_OK)) {
         return ERR_OK;
-    }
-    if (f->type == LINE_UNSIGNED && c->type == VALUE_INT64 && is_new(c)) {
-        (void)cluster_version_refuse(e, ERR_RANGE, CLUSTER_VERSION_2, "a value above 2^63-1");
     }
     in->fields->type_conflict = !line_value_matches(c->type, f);
     in->fields->conflict_column = c->name;

@@ -3,7 +3,6 @@
 #include "ingest/lines/line_limits.h"
 
 #include "base/check.h"
-#include "proto/cluster_version.h"
 #include "tsdb/catalog/series.h"
 
 enum {
@@ -171,9 +170,7 @@ enum err_code line_limits_take_series(struct line_limits *r, const struct row_dr
         if (r->series_limits.largest == NULL) {
             r->series_limits.largest = series_largest_table(r->catalog);
         }
-        return catalog_cluster_version(r->catalog) >= CLUSTER_VERSION_2
-                   ? ERR_FULL
-                   : err_set(e, ERR_FULL, "cannot add a series: the limit on series is reached");
+        return ERR_FULL;
     }
     if (d->table != NULL && r->series_limits.table_count_max > 0) {
         const struct extent *added = extents_find(&r->table_series, d->table->id);

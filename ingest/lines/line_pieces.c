@@ -9,7 +9,6 @@
 #include "base/fast_path.h"
 #include "base/mem.h"
 #include "ingest/lines/line_limits.h"
-#include "proto/cluster_version.h"
 #include "tsdb/store/parsed_write.h"
 
 enum { CUT_SEARCH_SIZE = LINE_PIECE_SIZE_MIN / 2 };
@@ -84,7 +83,6 @@ struct line_pieces *line_pieces_open(const struct catalog *catalog,
     count = count < count_max ? count : count_max;
     count = count < LINE_PIECES_MAX ? count : LINE_PIECES_MAX;
     if (count < 2 || options->source != NULL || text.size > LINE_PIECES_TEXT_SIZE_MAX ||
-        catalog_cluster_version(catalog) < CLUSTER_VERSION_2 ||
         counts_series(catalog, options, text.size) || !fast_path_take(FAST_PATH_LINE_PIECES)) {
         return NULL;
     }

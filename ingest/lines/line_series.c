@@ -31,11 +31,11 @@ static enum err_code check_new_tag(struct line_tables *set, const struct line_ta
         primary += d->tags[i].primary ? 1 : 0;
     }
     size_t others = d->table == NULL ? 0 : d->table->tag_count - d->table->primary_count;
-    if (schema_check_tag_count(set->cluster_version, primary + others + 1, e) != ERR_OK ||
-        schema_check_primary_count(set->cluster_version, primary + 1, e) != ERR_OK) {
+    if (schema_check_tag_count(CLUSTER_VERSION_MIN, primary + others + 1, e) != ERR_OK ||
+        schema_check_primary_count(CLUSTER_VERSION_MIN, primary + 1, e) != ERR_OK) {
         return err_wrap(e, "tag \"%.*s\"", line_table_shown(name), (const char *)name.data);
     }
-    enum err_code code = schema_check_name(set->cluster_version, "tag", name, e);
+    enum err_code code = schema_check_name(CLUSTER_VERSION_MIN, "tag", name, e);
     return code == ERR_OK ? line_limits_take_column(&set->limits, e) : code;
 }
 
@@ -48,9 +48,8 @@ static enum err_code add_tag(struct line_tables *set, struct line_table *t, stru
     struct draft_tag tag = {.name = name, .type = VALUE_STRING, .primary = true, .fresh = true};
     tag.size_max = LIMIT_STRING_SIZE_MAX;
     /* A line's own "_tag" is part of the name. JSON may be an export, which has stored names. */
-    if (set->cluster_version >= CLUSTER_VERSION_6 &&
-        (written_size < name.size ||
-         (!set->is_literal && point_name_stem(POINT_TAG, name).size > 0))) {
+    if (written_size < name.size ||
+        (!set->is_literal && point_name_stem(POINT_TAG, name).size > 0)) {
         tag.written = (struct written_name){written_size, set->is_literal};
     }
     if (known != SIZE_MAX) {

@@ -60,7 +60,6 @@ struct line_source {
      * count the points, up to 'end'. */
     size_t (*put_request)(void *self, const struct table *table, size_t offset, size_t size_max,
                           struct buf *out);
-    uint32_t cluster_version; /* minimum cluster version; below it every point is refused */
     /* The next source, which supplies the offsets from 'end' on, or NULL. No two sources may use
      * the same 'series' bytes. */
     const struct line_source *following;

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/mem.h"
 #include "ingest/lines/line_value.h"
+#include "proto/cluster_version.h"
 #include "tsdb/catalog/references.h"
 #include "tsdb/catalog/schema_rules.h"
 
@@ -18,7 +19,6 @@ void line_tables_begin(struct line_tables *set, const struct catalog *catalog,
                        size_t text_size)
 {
     set->catalog = catalog;
-    set->cluster_version = catalog_cluster_version(catalog);
     set->database = database;
     set->create = create;
     set->is_literal = false;
@@ -82,7 +82,7 @@ static bool is_table(const void *item, const void *key)
 static enum err_code check_new_name(const struct line_tables *set, struct bytes name, struct err *e)
 {
     enum err_code code =
-        schema_check_name(set->cluster_version, set->is_literal ? "table" : "measurement", name, e);
+        schema_check_name(CLUSTER_VERSION_MIN, set->is_literal ? "table" : "measurement", name, e);
     const struct database *database = catalog_find_database(set->catalog, set->database);
     if (code != ERR_OK || database == NULL) {
         return code;
@@ -122,7 +122,6 @@ static enum err_code add_table(struct line_tables *set, struct bytes name, struc
     struct line_table *t = arena_array(&set->arena, 1, sizeof *t);
     t->unit_ns = line_value_unit(table == NULL ? ROW_DRAFT_PRECISION : table->precision);
     row_draft_init(&t->draft, &set->arena, set->database, name, table);
-    t->draft.cluster_version = set->cluster_version;
     for (size_t i = 1; table != NULL && i < table->column_count; i++) {
         t->not_null_count += table->columns[i].not_null ? 1 : 0;
     }

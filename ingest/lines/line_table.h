@@ -61,7 +61,6 @@ struct line_table {
 /* A struct of zeros is ready for line_tables_begin(). */
 struct line_tables {
     const struct catalog *catalog; /* borrowed */
-    uint32_t cluster_version;
     struct bytes database;
     bool create;     /* tables, tags and columns that the catalog lacks may be added */
     bool is_literal; /* names and texts have no escapes (line_source.h) */

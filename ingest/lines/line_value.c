@@ -7,9 +7,8 @@
 
 #include "base/check.h"
 #include "base/utf8.h"
-#include "proto/cluster_version.h"
 
-enum value_type line_value_type(enum line_type type, uint32_t cluster_version)
+enum value_type line_value_type(enum line_type type)
 {
     switch (type) {
     case LINE_FLOAT:
@@ -17,7 +16,7 @@ enum value_type line_value_type(enum line_type type, uint32_t cluster_version)
     case LINE_INTEGER:
         return VALUE_INT64;
     case LINE_UNSIGNED:
-        return cluster_version >= CLUSTER_VERSION_2 ? VALUE_UINT64 : VALUE_INT64;
+        return VALUE_UINT64;
     case LINE_BOOL:
         return VALUE_BOOL;
     case LINE_STRING:

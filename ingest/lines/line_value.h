@@ -16,8 +16,8 @@
 #include "proto/influx/line_protocol.h"
 #include "tsdb/core/value.h"
 
-/* The type of a new column. At cluster version 1, unsigned values get INT64. */
-enum value_type line_value_type(enum line_type type, uint32_t cluster_version);
+/* The type of a new column. */
+enum value_type line_value_type(enum line_type type);
 
 /* Whether a column of that type takes this kind of value. */
 bool line_value_matches(enum value_type type, const struct line_field *f);

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "proto/write_builder.h"
@@ -183,7 +184,7 @@ size_t row_draft_size(const struct row_draft *d)
 
 bool row_draft_is_full(const struct row_draft *d, size_t value_count)
 {
-    size_t columns = memtable_charged_columns(d->cluster_version, row_draft_column_count(d),
+    size_t columns = memtable_charged_columns(CLUSTER_VERSION_MIN, row_draft_column_count(d),
                                               1 + d->column_count + value_count);
     uint64_t memory = memtable_write_size(columns, d->series_count + 1, d->row_count + 1);
     return memory > LIMIT_WRITE_MEMORY_SIZE_MAX / 2 || d->row_count == LIMIT_WRITE_ROWS_MAX;

@@ -80,8 +80,7 @@ struct row_draft {
     size_t column_count;
     struct draft_tag *tags;
     size_t tag_count;
-    uint64_t row_total;       /* rows in all requests so far */
-    uint32_t cluster_version; /* the caller may set it, which allows larger requests */
+    uint64_t row_total; /* rows in all requests so far */
 
     /* Private to row_draft.c. */
     struct arena *arena; /* borrowed */

@@ -5,7 +5,6 @@
 
 #include "base/check.h"
 #include "ingest/metrics/sample_requests.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/value_type.h"
@@ -24,22 +23,20 @@ static const struct layout {
         struct bytes name;
         enum value_type type;
     } columns[METRIC_COLUMNS_MAX];
-    uint32_t cluster_version;
 } layouts[METRIC_TABLE_COUNT] = {
-    {METRIC_SAMPLES_TABLE, LABEL_TAGS, {{NAME(METRIC_VALUE_COLUMN), VALUE_DOUBLE}}, 0},
+    {METRIC_SAMPLES_TABLE, LABEL_TAGS, {{NAME(METRIC_VALUE_COLUMN), VALUE_DOUBLE}}},
     {METRIC_HISTOGRAMS_TABLE,
      LABEL_TAGS,
      {{NAME(METRIC_COUNT_COLUMN), VALUE_DOUBLE},
       {NAME(METRIC_SUM_COLUMN), VALUE_DOUBLE},
-      {NAME(METRIC_BUCKETS_COLUMN), VALUE_BYTES}},
-     CLUSTER_VERSION_4},
+      {NAME(METRIC_BUCKETS_COLUMN), VALUE_BYTES}}},
     {.name = METRIC_METADATA_TABLE,
      .tags = {NAME(METRIC_METADATA_NAME_TAG), NAME(METRIC_METADATA_TYPE_TAG),
               NAME(METRIC_METADATA_UNIT_TAG), NAME(METRIC_METADATA_HELP_TAG)}},
     {METRIC_REPLICAS_TABLE,
      {NAME(METRIC_CLUSTER_LABEL), NAME(METRIC_REPLICA_TAG)},
-     {{NAME(METRIC_SINCE_COLUMN), VALUE_TIMESTAMP}, {NAME(METRIC_REACHED_COLUMN), VALUE_TIMESTAMP}},
-     0},
+     {{NAME(METRIC_SINCE_COLUMN), VALUE_TIMESTAMP},
+      {NAME(METRIC_REACHED_COLUMN), VALUE_TIMESTAMP}}},
 };
 
 const char *metric_table_name(enum metric_table table)
@@ -166,7 +163,6 @@ void metric_points_init(struct metric_points *p, const struct metric_write *w)
                                              .define = define,
                                              .fits_whole = fits_whole,
                                              .put_request = put_request,
-                                             .cluster_version = layouts[i].cluster_version,
                                              .end = end};
         if (w->tables[i].count > 0) {
             *link = &p->sources[i];

@@ -60,7 +60,7 @@ static void store(struct sql_session *session, struct json_records *j)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct session_fixture f;
-    session_node_open_at(&f.node, CLUSTER_VERSION_3);
+    session_node_open(&f.node);
     session_connect(&f.client, &f.node);
     must(sql_session_query(
         f.client.session,

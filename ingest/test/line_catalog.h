@@ -9,6 +9,7 @@
 
 #include "base/check.h"
 #include "ingest/lines/line_batch.h"
+#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "tsdb/store/write_batch.h"
 
@@ -46,7 +47,7 @@ static void line_put_definition(struct buf *b, uint32_t field, const char *name,
     wire_end(b, mark);
 }
 
-LINE_UNUSED_OK static struct catalog *line_catalog(void)
+LINE_UNUSED_OK static struct catalog *line_catalog_at(uint32_t cluster_version)
 {
     static const struct {
         const char *name;
@@ -76,7 +77,9 @@ LINE_UNUSED_OK static struct catalog *line_catalog(void)
         line_put_definition(&table.body, 4, tags[i].name, tags[i].numbers);
     }
     wire_end(&table.body, definition);
-    struct catalog *c = catalog_new();
+    struct catalog *first = catalog_new();
+    struct catalog *c = catalog_with_cluster_version(first, cluster_version);
+    catalog_unref(first);
     struct err e;
     enum err_code code = line_change(&c, &database, &e);
     CHECK(code == ERR_OK);
@@ -85,6 +88,11 @@ LINE_UNUSED_OK static struct catalog *line_catalog(void)
     buf_deinit(&database.body);
     buf_deinit(&table.body);
     return c;
+}
+
+LINE_UNUSED_OK static struct catalog *line_catalog(void)
+{
+    return line_catalog_at(CLUSTER_VERSION_MAX);
 }
 
 /* The catalog after all changes that the batch asks for; each must be accepted. */

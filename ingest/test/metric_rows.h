@@ -72,10 +72,10 @@ static inline struct line_counts metric_rows_store(const struct metric_write *w,
     return options.before;
 }
 
-static inline struct catalog *metric_rows_catalog(uint32_t cluster_version)
+static inline struct catalog *metric_rows_catalog(void)
 {
     struct catalog *old = catalog_new();
-    struct catalog *c = catalog_with_cluster_version(old, cluster_version);
+    struct catalog *c = catalog_with_cluster_version(old, CLUSTER_VERSION_MAX);
     catalog_unref(old);
     return c;
 }
@@ -83,7 +83,7 @@ static inline struct catalog *metric_rows_catalog(uint32_t cluster_version)
 /* For fuzz targets: each row is stored or counted, and each histogram can be read. */
 static inline void metric_rows_check(const struct metric_write *w)
 {
-    struct catalog *c = metric_rows_catalog(CLUSTER_VERSION_MAX);
+    struct catalog *c = metric_rows_catalog();
     uint64_t row_count = 0;
     uint64_t count = 0;
     struct line_counts counts = metric_rows_store(w, &c, &row_count);

@@ -90,7 +90,7 @@ TEST(line_batch, a_missing_database_is_made_with_the_first_row)
     EXPECT_STR(changes(&l), "");
     (void)read_lines(&l, "m v=1");
     EXPECT_STR(changes(&l), "4 6 ");
-    l.options.database = bytes_str("No Name");
+    l.options.database = bytes_str("no\nname");
     EXPECT_ERR(line_batch_read(l.batch, l.catalog, &l.options, bytes_str("m v=1"), &l.err),
                ERR_INVALID);
     end(&l);
@@ -489,13 +489,13 @@ TEST(line_batch, what_there_is_no_room_for_is_refused_line_by_line)
     REQUIRE_OK(catalog_find(l.catalog, bytes_str("plant"), bytes_str("m"), &t, &l.err));
     tags_put(&key, t->tags[0].id, bytes_str("a"));
     (void)series_set_add(t->series, 1, 1, buf_bytes(&key), buf_bytes(&key));
-    series_set_resize(t->series, LIMIT_SERIES_SIZE_MAX);
+    l.options.series_limits.count_max = 1;
     EXPECT_STR(read_lines(&l, "m,h=a v=2 2\nm,h=b v=3 3\nm,h=a,z=c v=4 4\nm,h=a v=5 5"),
-               "line 2: cannot add a series: the limit on series is reached");
+               "line 2: cannot add series: the limit is 1; plant.m has 1, and its tag h has 1 "
+               "values: delete rows or raise ts.series.max_count");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 2);
     EXPECT_STR(changes(&l), "");
     EXPECT_STR(rows(&l), "m h=a time=2 v=2;m h=a time=5 v=5;");
-    series_set_resize(t->series, -LIMIT_SERIES_SIZE_MAX);
     buf_deinit(&key);
     end(&l);
 }
@@ -523,8 +523,8 @@ TEST(line_batch, a_column_too_many_in_all_tables_costs_its_line_alone)
     (void)read_lines(&l, "m v=1 1");
     fill_catalog(&l);
     EXPECT_STR(read_lines(&l, "m v=2 2\nm v=3,a=3,b=3,c=3 3\nn,a=1,b=1 v=4 4\nm v=5 5"),
-               "line 2: the limit on the columns and tags of all tables is reached (262144)"
-               "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
+               "line 2: the limit on the columns and tags of all tables is reached (2097152); "
+               "SHOW QUOTAS tells an admin which database has them");
     EXPECT_UINT(line_batch_counts(l.batch)->refused, 2);
     EXPECT_STR(changes(&l), "");
     EXPECT_STR(rows(&l), "m time=2 v=2;m time=5 v=5;");

@@ -36,9 +36,10 @@ TEST(line_fields, a_repeated_field_is_one_cell)
 TEST(line_fields, a_suffix_never_overwrites_another_field_of_the_line)
 {
     struct line_fields fields;
-    EXPECT_ERR(read_line("strict must=1i,host=1,host_field=2", &fields), ERR_INVALID);
-    EXPECT_CONTAINS(err.text, "two fields would be stored as \"host_field\"");
-    EXPECT_ERR(read_line("strict must=1i,at_field=1,at=2", &fields), ERR_INVALID);
+    EXPECT_OK(read_line("strict must=1i,host=1,host_field=2", &fields));
+    EXPECT_UINT(fields.count, 3);
+    EXPECT_OK(read_line("strict must=1i,at_field=1,at=2", &fields));
+    EXPECT_UINT(fields.count, 3);
 }
 
 TEST(line_fields, only_another_type_is_a_type_conflict)

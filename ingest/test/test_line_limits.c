@@ -34,9 +34,9 @@ TEST(line_limits, what_the_catalog_has_is_taken_already)
 {
     struct fixture f;
     begin(&f, 100);
-    EXPECT_UINT(f.room.left.tables, LIMIT_TABLES_MAX - 1);
-    EXPECT_UINT(f.room.left.columns, LIMIT_CATALOG_COLUMNS_MAX - 7 - 3);
-    EXPECT_UINT(f.room.series_limits.count_max, LIMIT_SERIES_MAX);
+    EXPECT_UINT(f.room.left.tables, CATALOG_TABLES_MAX - 1);
+    EXPECT_UINT(f.room.left.columns, CATALOG_COLUMNS_MAX - 7 - 3);
+    EXPECT_UINT(f.room.series_limits.count_max, 20000000);
     end(&f);
 }
 
@@ -55,9 +55,8 @@ TEST(line_limits, what_a_refused_line_took_is_free_again)
     line_limits_keep(&f.room);
     line_limits_begin(&f.room);
     EXPECT_ERR(line_limits_take_table(&f.room, &f.err), ERR_FULL);
-    EXPECT_STR(f.err.text,
-               "the limit on tables is reached (4096)"
-               "; a higher limit needs cluster version 5: run `tidemark upgrade finalize`");
+    EXPECT_STR(f.err.text, "the limit on tables is reached (65536); "
+                           "SHOW QUOTAS tells an admin which database has them");
     EXPECT_ERR(line_limits_take_column(&f.room, &f.err), ERR_FULL);
     end(&f);
 }

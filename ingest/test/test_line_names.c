@@ -29,14 +29,7 @@ TEST(line_names, a_field_with_the_name_of_a_tag_or_the_timestamp_gets_a_suffix)
     end(&l);
 }
 
-static void raise_version(struct lines *l)
-{
-    struct catalog *raised = catalog_with_cluster_version(l->catalog, 2);
-    catalog_unref(l->catalog);
-    l->catalog = raised;
-}
-
-TEST(line_names, long_names_many_tags_and_large_unsigned_values_need_version_2)
+TEST(line_names, long_names_many_tags_and_large_unsigned_values_are_stored)
 {
     struct buf texts[3] = {{0}};
     buf_printf(&texts[0], "m%0254d,t%0254d=x f%0254d=1 1", 0, 0, 0);
@@ -48,8 +41,6 @@ TEST(line_names, long_names_many_tags_and_large_unsigned_values_need_version_2)
         struct lines l = begin();
         test_context("text %zu", i);
         buf_put_u8(&texts[i], 0);
-        EXPECT_CONTAINS(read_lines(&l, (const char *)texts[i].data), "tidemark upgrade finalize");
-        raise_version(&l);
         EXPECT_STR(read_lines(&l, (const char *)texts[i].data), "");
         EXPECT(rows(&l)[0] != '\0');
         if (i == 1) {
@@ -64,7 +55,6 @@ TEST(line_names, the_widest_table_is_created_in_commands_that_fit_the_log)
 {
     struct lines l = begin();
     struct buf text = {0};
-    raise_version(&l);
     buf_printf(&text, "m v=1");
     for (int i = 2; i < LIMIT_COLUMNS_MAX; i++) {
         buf_printf(&text, ",f%0254d=1", i);
@@ -82,13 +72,10 @@ TEST(line_names, the_widest_table_is_created_in_commands_that_fit_the_log)
     end(&l);
 }
 
-TEST(line_names, quotes_and_outer_blanks_need_version_2)
+TEST(line_names, quotes_and_outer_blanks_are_stored)
 {
     static const char text[] = "m,\\ t=x a\"b=1,c\\ =2 1\nm a\\\"b=3 2";
     struct lines l = begin();
-    EXPECT_CONTAINS(read_lines(&l, text), "tidemark upgrade finalize");
-    EXPECT_STR(changes(&l), "");
-    raise_version(&l);
     EXPECT_STR(read_lines(&l, text), "");
     EXPECT_STR(rows(&l), "m  t=x time=1 a\"b=1 c =2;m time=2 a\"b=3 c =-;");
     end(&l);

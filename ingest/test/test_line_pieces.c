@@ -6,15 +6,11 @@
 
 enum { LINES = 3000, PIECES = 3 };
 
-static struct lines begin_at(uint32_t cluster_version)
+static struct lines begin_with_table(void)
 {
     struct lines l = begin();
     (void)read_lines(&l, "m,host=a,rack=b v=1,s=\"x\" 1");
     EXPECT_STR(changes(&l), "6 ");
-    struct catalog *before = l.catalog;
-    l.catalog = cluster_version > 1 ? catalog_with_cluster_version(before, cluster_version)
-                                    : catalog_ref(before);
-    catalog_unref(before);
     return l;
 }
 
@@ -28,7 +24,7 @@ static void put_lines(struct buf *text, int from, int until)
 /* Takes the text. If the pieces are joined, they must hold the rows of one batch. */
 static bool is_joined(struct buf *text)
 {
-    struct lines l = begin_at(2);
+    struct lines l = begin_with_table();
     REQUIRE_OK(line_batch_read(l.batch, l.catalog, &l.options, buf_bytes(text), &l.err));
     struct line_batch *whole = l.batch;
     struct line_batch *joined = line_batch_open();
@@ -97,14 +93,11 @@ TEST(line_pieces, a_cut_in_a_quoted_text_is_noticed)
     EXPECT(!is_joined(&text));
 }
 
-TEST(line_pieces, a_text_stays_whole_if_it_is_short_or_near_a_limit_or_at_version_1)
+TEST(line_pieces, a_text_stays_whole_if_it_is_short_or_near_a_limit)
 {
     struct buf text = {0};
     put_lines(&text, 0, LINES);
-    struct lines l = begin_at(1);
-    EXPECT(line_pieces_open(l.catalog, &l.options, buf_bytes(&text), PIECES) == NULL);
-    end(&l);
-    l = begin_at(2);
+    struct lines l = begin_with_table();
     EXPECT(line_pieces_open(l.catalog, &l.options, buf_bytes(&text), 1) == NULL);
     EXPECT(line_pieces_open(l.catalog, &l.options, bytes_of(text.data, 1000), PIECES) == NULL);
     l.options.series_limits = series_limits_of(l.catalog, NULL);

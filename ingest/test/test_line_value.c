@@ -46,7 +46,7 @@ TEST(line_value, a_new_column_takes_what_it_was_made_for)
 {
     for (int kind = LINE_FLOAT; kind <= LINE_STRING; kind++) {
         struct line_field f = field((enum line_type)kind, 1, "x");
-        EXPECT_OK(line_value_convert(line_value_type((enum line_type)kind, 2), 10, &f, &err));
+        EXPECT_OK(line_value_convert(line_value_type((enum line_type)kind), 10, &f, &err));
     }
 }
 

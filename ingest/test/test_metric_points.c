@@ -22,7 +22,7 @@ static void add_series(struct metric_write *w, size_t count, size_t label_size)
 TEST(metric_points, the_tables_that_rows_need_are_created)
 {
     struct metric_write w = {0};
-    struct catalog *c = metric_rows_catalog(CLUSTER_VERSION_4);
+    struct catalog *c = metric_rows_catalog();
     struct table *t = NULL;
     uint64_t row_count = 0;
     add_series(&w, 2, 1);
@@ -39,26 +39,11 @@ TEST(metric_points, the_tables_that_rows_need_are_created)
 TEST(metric_points, a_large_write_goes_on_in_further_batches)
 {
     struct metric_write w = {0};
-    struct catalog *c = metric_rows_catalog(CLUSTER_VERSION_4);
+    struct catalog *c = metric_rows_catalog();
     uint64_t row_count = 0;
     add_series(&w, 6000, 3000);
     EXPECT_UINT(metric_rows_store(&w, &c, &row_count).lines, 12001);
     EXPECT_UINT(row_count, 12001);
-    catalog_unref(c);
-    metric_write_deinit(&w);
-}
-
-TEST(metric_points, histograms_need_cluster_version_4)
-{
-    struct metric_write w = {0};
-    struct catalog *c = metric_rows_catalog(CLUSTER_VERSION_3);
-    uint64_t row_count = 0;
-    add_series(&w, 2, 1);
-    struct line_counts counts = metric_rows_store(&w, &c, &row_count);
-    EXPECT_UINT(counts.refused, 2);
-    EXPECT(strstr(counts.reason.text, "\"histograms\" needs cluster version 4") != NULL);
-    EXPECT_UINT(row_count, 3);
-    EXPECT_UINT(catalog_table_count(c), 2);
     catalog_unref(c);
     metric_write_deinit(&w);
 }

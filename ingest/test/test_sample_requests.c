@@ -21,7 +21,7 @@ static void add_series(struct metric_write *w, size_t job_size, size_t label_siz
 
 static struct catalog *catalog_for(const struct metric_write *w)
 {
-    struct catalog *c = metric_rows_catalog(CLUSTER_VERSION_4);
+    struct catalog *c = metric_rows_catalog();
     uint64_t row_count = 0;
     EXPECT_UINT(metric_rows_store(w, &c, &row_count).refused, 0);
     EXPECT_UINT(row_count, w->tables[METRIC_TABLE_SAMPLES].count);

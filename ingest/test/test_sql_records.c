@@ -20,7 +20,7 @@ TEST(sql_records, a_record_that_breaks_a_constraint_is_refused_alone)
     /* A repeated key, a failed check and a missing parent in the same table. */
     static const uint64_t rows[][2] = {{1, 1}, {1, 1}, {0, 1}, {2, 9}, {2, 1}};
     struct session_fixture f;
-    session_node_open_at(&f.node, CLUSTER_VERSION_3);
+    session_node_open(&f.node);
     session_connect(&f.client, &f.node);
     EXPECT_RUN(&f.client, "CREATE TABLE o (id int PRIMARY KEY CHECK (id > 0), up int REFERENCES o)",
                "CREATE TABLE");
@@ -50,7 +50,7 @@ TEST(sql_records, a_limit_of_series_refuses_a_record_but_a_full_node_fails_the_b
 {
     static const char *const devices[] = {"a", "b", "a"};
     struct session_fixture f;
-    session_node_open_at(&f.node, CLUSTER_VERSION_3);
+    session_node_open(&f.node);
     session_connect(&f.client, &f.node);
     EXPECT_RUN(&f.client,
                "CREATE TABLE r (time timestamptz NOT NULL, v float8 DEFAULT 1) "
@@ -92,7 +92,7 @@ TEST(sql_records, a_record_that_breaks_the_merged_row_is_refused_alone)
 {
     static const uint64_t rows[][2] = {{2, 9}, {1, 9}, {3, 9}};
     struct session_fixture f;
-    session_node_open_at(&f.node, CLUSTER_VERSION_4);
+    session_node_open(&f.node);
     session_connect(&f.client, &f.node);
     PREPARE(&f.client, "SET CLUSTER SETTING ts.dedup.rule = 'merge'");
     EXPECT_OK(checkpoint(&f.node.store, NULL));

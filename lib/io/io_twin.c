@@ -310,10 +310,9 @@ enum err_code io_twin_open(struct io *io, const char *dir, const char *name, uin
     return code;
 }
 
-enum err_code io_twin_read(struct io *io, const char *dir, const char *name, uint32_t magic,
-                           struct buf *payload, struct err *e)
+static enum err_code read_newest(struct place place, struct buf *payload, uint32_t *format,
+                                 struct err *e)
 {
-    struct place place = {io, dir, name, magic};
     struct copy copies[COPIES] = {{.verdict = MISSING}, {.verdict = MISSING}};
     const struct copy *newest = NULL;
     enum err_code code = read_copies(&place, copies, e);
@@ -323,10 +322,26 @@ enum err_code io_twin_read(struct io *io, const char *dir, const char *name, uin
     if (code == ERR_OK) {
         CHECK(newest != NULL);
         buf_put_bytes(payload, newest->payload);
+        *format = newest->format;
     } else {
-        (void)err_wrap(e, "reading %s/%s", dir, name);
+        (void)err_wrap(e, "reading %s/%s", place.dir, place.name);
     }
     copies_deinit(copies);
+    return code;
+}
+
+enum err_code io_twin_read(struct io *io, const char *dir, const char *name, uint32_t magic,
+                           struct buf *payload, struct err *e)
+{
+    return read_newest((struct place){io, dir, name, magic}, payload, &(uint32_t){0}, e);
+}
+
+enum err_code io_twin_read_format(struct io *io, const char *dir, const char *name, uint32_t magic,
+                                  uint32_t *format, struct err *e)
+{
+    struct buf payload = {0};
+    enum err_code code = read_newest((struct place){io, dir, name, magic}, &payload, format, e);
+    buf_deinit(&payload);
     return code;
 }
 

@@ -34,6 +34,9 @@ MUST_CHECK enum err_code io_twin_open(struct io *io, const char *dir, const char
  * the payload may not be durable yet. */
 MUST_CHECK enum err_code io_twin_read(struct io *io, const char *dir, const char *name,
                                       uint32_t magic, struct buf *payload, struct err *e);
+/* The same for the format. */
+MUST_CHECK enum err_code io_twin_read_format(struct io *io, const char *dir, const char *name,
+                                             uint32_t magic, uint32_t *format, struct err *e);
 /* Creates both copies, and syncs them and their directory. This is not atomic, so create a
  * directory's twins before the file that marks the directory as in use.
  *

@@ -9,8 +9,7 @@
  * Messages may be lost, repeated or reordered. The data sent under one token forms a stream of
  * records in each direction (lock_stream.h). Fields that a kind does not use are 0.
  *
- * Two forms of PING carry a lease over to a new leader. Release 0.5.0 answers both with ENDED, and so
- * never gets the records that follow:
+ * Two forms of PING carry a lease over to a new leader:
  *
  *   offer   from the leader, with token 0 and the lease; a node without that lease answers ENDED
  *   claim   from the node, with a new token and the lease; 'timeout_ms' is the leader's term */

@@ -28,7 +28,7 @@ struct peer_hello {
     char peer_address[LIMIT_ADDRESS_SIZE_MAX + 1];   /* where the node listens for peers */
     char client_address[LIMIT_ADDRESS_SIZE_MAX + 1]; /* where the node serves gRPC */
     char version[PEER_VERSION_SIZE_MAX + 1];         /* the program's release */
-    /* The cluster versions that the program supports. 0: not sent, as by release 0.1.0. */
+    /* The cluster versions at which the program serves. */
     uint32_t cluster_version_min;
     uint32_t cluster_version_max;
     struct succession_notice notice; /* of the newest recovery that the node knows */

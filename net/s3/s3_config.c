@@ -186,9 +186,7 @@ static bool has_variable(const struct loader *l, enum s3_field field)
     return variable(l, variables[field][0]) != NULL || variable(l, variables[field][1]) != NULL;
 }
 
-/* Applies a [services] section. AWS's tools prefer its endpoint to the profile's. By default we do
- * not, because a node whose data is at the profile's endpoint must not move to another store with
- * an upgrade. */
+/* Applies a [services] section. As in AWS's tools, its endpoint wins over the profile's. */
 static enum err_code take_services(struct loader *l, const char *name, char sts[S3_VALUE_SIZE],
                                    struct err *e)
 {
@@ -198,19 +196,12 @@ static enum err_code take_services(struct loader *l, const char *name, char sts[
     if (code != ERR_OK) {
         return code;
     }
-    bool differs = endpoint[0] != 0 && strcmp(endpoint, c->place.endpoint) != 0 &&
-                   !has_variable(l, S3_ENDPOINT);
     if (!l->was_found) {
         (void)snprintf(
             c->warning, sizeof c->warning,
             "the profile names the section [%.100s], which no file has; correct the name", l->name);
-    } else if (c->place.endpoint[0] == 0 || (differs && l->sources->has_strict_profiles)) {
+    } else if (c->place.endpoint[0] == 0 || (endpoint[0] != 0 && !has_variable(l, S3_ENDPOINT))) {
         copy(c->place.endpoint, endpoint);
-    } else if (differs) {
-        (void)snprintf(c->warning, sizeof c->warning,
-                       "the profile's endpoint_url is used, and not that of [%.100s]; to use the "
-                       "section's, add --strict-profiles or remove the profile's",
-                       l->name);
     }
     if (has(l, S3_STS_ENDPOINT) && !has_variable(l, S3_STS_ENDPOINT)) {
         copy(sts, l->profile.values[S3_STS_ENDPOINT]);
@@ -476,11 +467,8 @@ static enum err_code make_plan(struct loader *l, struct err *e)
 
 /* --- loading the whole configuration --- */
 
-/* Where AWS's tools would refuse the profile or assume its role, static keys still win by default.
- * An upgrade must not change the identity that signs requests. */
 static enum err_code check_profile(struct loader *l, struct err *e)
 {
-    struct s3_config *c = l->out;
     bool is_missing = !l->was_found && strcmp(l->name, "default") != 0;
     if (is_missing && !has(l, S3_KEY_ID)) {
         return err_set(e, ERR_PERMISSION,
@@ -488,28 +476,14 @@ static enum err_code check_profile(struct loader *l, struct err *e)
                        "[%.100s]; correct AWS_PROFILE",
                        l->name);
     }
-    if (is_missing && l->sources->has_strict_profiles) {
+    if (is_missing) {
         return err_set(e, ERR_INVALID, "no file has the profile [%.100s]; correct AWS_PROFILE",
                        l->name);
     }
-    if (is_missing) {
-        (void)snprintf(c->warning, sizeof c->warning,
-                       "no file has the profile [%.100s], so only the variables count; correct "
-                       "AWS_PROFILE",
-                       l->name);
-    } else if (has(l, S3_ROLE_ARN) && l->sources->has_strict_profiles) {
-        /* Let the role win over the profile's own keys. They are loaded again if the profile is its
-         * own source_profile. */
-        if (!l->has_keys_of_variables) {
-            l->profile.values[S3_KEY_ID][0] = 0;
-        }
-    } else if (has(l, S3_KEY_ID) && has(l, S3_ROLE_ARN)) {
-        (void)snprintf(c->warning, sizeof c->warning,
-                       "the role_arn of the profile [%.100s] is not assumed, because keys are "
-                       "given; to assume it, %s them to another profile and name that as "
-                       "source_profile",
-                       l->name,
-                       l->has_keys_of_variables ? "move" : "add --strict-profiles, or move");
+    /* The role wins over the profile's own keys. They are loaded again if the profile is its own
+     * source_profile. */
+    if (has(l, S3_ROLE_ARN) && !l->has_keys_of_variables) {
+        l->profile.values[S3_KEY_ID][0] = 0;
     }
     return ERR_OK;
 }

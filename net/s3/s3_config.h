@@ -15,8 +15,8 @@
  *   d. the container's endpoint
  *   e. the instance's role, if the caller allows it
  *
- * With strict profiles, three rules of AWS's tools replace those of release 0.3.0: a profile's role
- * wins over its own keys, a section of services over its endpoint, and a missing profile is an error.
+ * As in AWS's tools, a profile's role wins over its own keys, a section of services wins over its
+ * endpoint, and a missing profile is an error.
  *
  * Loading only reads files: it makes no request and runs no program. No message quotes a secret. */
 #ifndef TIDEMARK_BUCKET_S3_CONFIG_H
@@ -35,7 +35,6 @@ struct s3_sources {
     const char *(*environment)(const char *name); /* reads environment variables; may be NULL */
     const char *file;                             /* borrowed; NULL or "": none */
     bool allows_instance_role;
-    bool has_strict_profiles;
     /* Receives warnings, on the thread that makes a request. May be NULL. */
     void (*warn)(void *context, const char *text);
     void *context;

@@ -9,7 +9,7 @@
 
 bool access_gate_expects_users(const struct access_gate *g)
 {
-    return g->users_seen || g->users_reported || (g->awaits_admin && !g->upgrade_first);
+    return g->users_seen || g->users_reported || g->awaits_admin;
 }
 
 enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_facts *f,
@@ -18,9 +18,6 @@ enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_
     g->caught_up = g->caught_up || f->caught_up;
     g->users_seen = g->users_seen || f->has_users;
     g->users_reported = g->users_reported && !g->caught_up;
-    /* Cluster version 1 has no users. Waiting for the first admin there would lock out the client
-     * that has to upgrade the cluster. */
-    g->upgrade_first = g->caught_up && !f->supports_users;
     if (!g->caught_up && (access_gate_expects_users(g) || !f->joined_before)) {
         return err_set(e, ERR_UNAVAILABLE,
                        "this node has not caught up with the cluster yet; retry, or use another "
@@ -29,7 +26,7 @@ enum err_code access_gate_judge(struct access_gate *g, const struct access_gate_
     if (g->users_seen && !f->has_users) {
         return err_set(e, ERR_UNAVAILABLE, "this node is reloading its state; retry");
     }
-    if (g->awaits_admin && !f->has_users && !g->upgrade_first) {
+    if (g->awaits_admin && !f->has_users) {
         return err_set(e, ERR_UNAVAILABLE, "the user admin is being created; retry");
     }
     if (stale && f->has_users && f->age_ms > ACCESS_STALE_MS_MAX) {
@@ -47,7 +44,6 @@ enum err_code access_gate_check(struct access_gate *g, const struct member *m, b
         return err_set(e, ERR_UNAVAILABLE, "the node is starting");
     }
     struct access *a = member_access(m);
-    const struct tsdb *db = member_tsdb(m);
     /* A fenced node learns nothing more, so the users in its log decide. One that was fenced while
      * it joined may have too little of that log. */
     bool is_final = member_fence_is_readable(m) &&
@@ -57,8 +53,6 @@ enum err_code access_gate_check(struct access_gate *g, const struct member *m, b
         .has_users = a != NULL && access_has_users(a),
         .caught_up = g->caught_up || member_has_caught_up(m) || is_final,
         .joined_before = g->caught_up || member_has_joined_before(m),
-        .supports_users =
-            db == NULL || tsdb_cluster_version(db) >= command_cluster_version(COMMAND_ACCESS),
         .age_ms = is_final ? 0 : member_age_ms(m),
     };
     access_unref(a);

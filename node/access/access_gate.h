@@ -38,9 +38,8 @@ struct access_gate {
     /* --admin-password-file was given, so the node is to create the first admin. */
     bool awaits_admin;
 
-    bool caught_up;     /* the node has caught up with the cluster since it started */
-    bool users_seen;    /* the applied state has contained users since the node started */
-    bool upgrade_first; /* the cluster version does not allow users yet */
+    bool caught_up;  /* the node has caught up with the cluster since it started */
+    bool users_seen; /* the applied state has contained users since the node started */
 };
 
 /* What the gate needs to know of a member. */
@@ -48,7 +47,6 @@ struct access_gate_facts {
     bool has_users;
     bool caught_up;
     bool joined_before;
-    bool supports_users; /* the cluster version allows users */
     uint64_t age_ms;
 };
 

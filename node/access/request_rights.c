@@ -23,7 +23,6 @@ static const struct request_rule rules[] = {
     {DATA("WriteLines"), .need = NEED_HANDLER, .changes = true},
     {DATA("WriteRows"), ON_TABLE(ACCESS_INSERT, WRITE_ROWS_REQUEST), .changes = true},
     {DATA("WriteJson"), .need = NEED_HANDLER, .changes = true},
-    {DATA("WriteJsonWithOptions"), .need = NEED_HANDLER, .changes = true},
     {.path = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export",
      .need = NEED_HANDLER,
      .changes = true,

@@ -11,7 +11,7 @@
  *   encoded:  version u8 | phase u8 | id, source, value, five times: u64 | receivers str
  *             | labels, annotations: blobs | (key of a URL u64 | phase u8 | time u64) ...
  *
- * An origin is stored like a URL: 1 | is shared | origin. Release 0.5.0 skips an unknown key.
+ * An origin is stored like a URL: 1 | is shared | origin.
  * Times are milliseconds since 1970. A ledger does no I/O, and belongs to one thread. */
 #ifndef TIDEMARK_NODE_ALERTS_ALERT_LEDGER_H
 #define TIDEMARK_NODE_ALERTS_ALERT_LEDGER_H

@@ -6,7 +6,7 @@
  *   row:       five numbers: u64 | labels, annotations, two texts: blobs
  *
  * The response to REPORT_DIGEST is receivers_digest() as a u64, and then the bytes that the request
- * has in place of a database. Release 0.5.0 neither sends nor returns such bytes. */
+ * has in place of a database. Release 0.6.0 needs that echo. */
 #ifndef TIDEMARK_NODE_ALERTS_ALERT_REPORT_H
 #define TIDEMARK_NODE_ALERTS_ALERT_REPORT_H
 

@@ -177,7 +177,6 @@ MUST_CHECK enum err_code sender_post_once(struct io *io, const struct receivers 
 struct receiver_survey *receiver_survey_open(struct alerting *a);
 void receiver_survey_advance(struct receiver_survey *s);
 bool receiver_survey_differs(const struct receiver_survey *s);
-bool receiver_survey_has_old_voter(const struct receiver_survey *s); /* of release 0.5.0 */
 void receiver_survey_close(struct receiver_survey *s);
 
 #endif

@@ -71,16 +71,9 @@ static void put_alerts(struct listing *l, const struct rule *rule)
     json_end(j);
 }
 
-/* The list of alerts may be short, so it decides only if a leader of release 0.5.0 gives no label. */
-static const char *state_of(const struct listing *l, const struct rule *rule,
-                            const struct report_row *run)
+static const char *state_of(const struct report_row *run)
 {
-    struct bytes label = promql_labels_get(run->labels, bytes_str("alertstate"));
-    bool fires = bytes_equal(label, bytes_str("firing"));
-    for (uint32_t i = 0; label.size == 0 && run->count > 0 && i < l->alerts.count; i++) {
-        fires |= is_listed(l->alerts.items[i], rule) && has_state(l->alerts.items[i], "firing");
-    }
-    if (fires) {
+    if (bytes_equal(promql_labels_get(run->labels, bytes_str("alertstate")), bytes_str("firing"))) {
         return "firing";
     }
     return run->count > 0 ? "pending" : "inactive";
@@ -100,7 +93,7 @@ static void put_rule(struct listing *l, const struct rule *r, const struct repor
         put_seconds(j, "keepFiringFor", (double)r->keep_ms / 1000);
         put_labels(j, "annotations", r->annotations);
         put_alerts(l, r);
-        json_put_str(j, "state", state_of(l, r, run));
+        json_put_str(j, "state", state_of(run));
     }
     json_put_str(j, "health", run->time_ms != 0 ? health : "unknown");
     if (run->remark.size > 0) {

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Asks one voter after another for the digest of its receivers. Any voter may become the leader, so
- * all need the same. The answer also shows whether it runs release 0.5.0. A node without receivers
- * does not ask. */
+ * all need the same. A node without receivers does not ask. */
 #include "node/alerts/alert_report.h"
 #include "node/alerts/alerting_parts.h"
 
@@ -13,8 +12,6 @@ struct receiver_survey {
     bool is_asking;
     size_t position; /* in the configuration */
     bool differs[LIMIT_NODES_MAX];
-    uint64_t asked_ids[LIMIT_NODES_MAX];
-    bool is_old[LIMIT_NODES_MAX]; /* by its last answer, also while it is down */
     int64_t next_ms;
 };
 
@@ -25,31 +22,12 @@ static void take_reply(struct member_request *r, const struct member_reply *repl
     bool has_digest = reply->code == ERR_OK && reply->data.size >= sizeof(uint64_t);
     s->differs[s->position] =
         has_digest && bytes_get_u64(reply->data.data) != receivers_digest(s->alerting->receivers);
-    if (has_digest) {
-        s->is_old[s->position] = reply->data.size == sizeof(uint64_t);
-    }
 }
 
 static bool may_ask(const struct member *m, const struct configuration *c, size_t position)
 {
     return position < c->count && c->servers[position].role == SERVER_VOTER &&
            member_peer_connected(m, c->servers[position].id);
-}
-
-/* Forgets the voters that have left. Returns whether one that is connected was never asked. */
-static bool follow_voters(struct receiver_survey *s, const struct member *m)
-{
-    const struct configuration *c = member_configuration(m);
-    bool has_new = false;
-    for (size_t i = 0; i < LIMIT_NODES_MAX; i++) {
-        if (i >= c->count || c->servers[i].role != SERVER_VOTER ||
-            c->servers[i].id != s->asked_ids[i]) {
-            s->asked_ids[i] = 0;
-            s->is_old[i] = false;
-            has_new |= may_ask(m, c, i);
-        }
-    }
-    return has_new;
 }
 
 struct receiver_survey *receiver_survey_open(struct alerting *a)
@@ -59,11 +37,11 @@ struct receiver_survey *receiver_survey_open(struct alerting *a)
 
 void receiver_survey_advance(struct receiver_survey *s)
 {
-    static const uint8_t request[] = {SQL_ACTIVITY_ALERTS, REPORT_DIGEST, 1};
+    static const uint8_t request[] = {SQL_ACTIVITY_ALERTS, REPORT_DIGEST};
     const struct alerting *a = s->alerting;
     struct member *m = a->service->member;
     if (a->receivers->count == 0 || s->is_asking || member_state(m) != MEMBER_RUNNING ||
-        (!follow_voters(s, m) && a->monotonic_ms < s->next_ms)) {
+        a->monotonic_ms < s->next_ms) {
         return;
     }
     const struct configuration *c = member_configuration(m);
@@ -72,7 +50,6 @@ void receiver_survey_advance(struct receiver_survey *s)
         s->position = (s->position + 1) % LIMIT_NODES_MAX;
         if (may_ask(m, c, s->position)) {
             const struct server *peer = &c->servers[s->position];
-            s->asked_ids[s->position] = peer->id;
             s->is_asking = true;
             s->request = (struct member_request){
                 .done = take_reply, .deadline_ms = (uint64_t)a->monotonic_ms + EVERY_MS};
@@ -86,11 +63,6 @@ void receiver_survey_advance(struct receiver_survey *s)
 bool receiver_survey_differs(const struct receiver_survey *s)
 {
     return !bytes_is_zero(bytes_of(s->differs, sizeof s->differs));
-}
-
-bool receiver_survey_has_old_voter(const struct receiver_survey *s)
-{
-    return !bytes_is_zero(bytes_of(s->is_old, sizeof s->is_old));
 }
 
 void receiver_survey_close(struct receiver_survey *s)

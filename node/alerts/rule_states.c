@@ -113,13 +113,6 @@ static int64_t stale_ms(const struct alerting *a, const struct rule_state *s, in
 
 /* --- results --- */
 
-/* A leader of release 0.5.0 would go on without the origin. To a receiver, that ends the alert. */
-static struct alert_origin origin_of(const struct alerting *a)
-{
-    return (struct alert_origin){.id =
-                                     receiver_survey_has_old_voter(a->survey) ? 0 : a->cluster_id};
-}
-
 /* What the ledger's callbacks need during one run. The samples are those of the metric ALERTS. */
 struct history {
     const struct rule_states *all;
@@ -159,7 +152,7 @@ void rule_state_update(struct alerting *a, struct rule_state *s, const struct ru
     const struct sightings *seen = &q->seen;
     struct history h = {&a->rules, samples, time_ms, q->time_ms, stale_ms(a, s, q->time_ms)};
     const struct alert_source source = {.id = r->id,
-                                        .origin = origin_of(a),
+                                        .origin = {.id = a->cluster_id},
                                         .is_partial = is_partial,
                                         .every_ms = r->every_ms,
                                         .for_ms = r->for_ms,
@@ -241,7 +234,7 @@ void rule_state_conclude(struct alerting *a, struct rule_state *s, const char *e
     /* A frequent rule must fail twice, because a failover may cause one error. */
     char *receivers = list_failure_receivers(a, r);
     const struct alert_source source = {.id = ~r->id,
-                                        .origin = origin_of(a),
+                                        .origin = {.id = a->cluster_id},
                                         .every_ms = r->every_ms,
                                         .for_ms = r->every_ms <= 5L * RULE_EVERY_MS ? 1 : 0,
                                         .receivers = receivers,

@@ -6,7 +6,6 @@
 #include "base/text/quote.h"
 #include "node/alerts/alerting_parts.h"
 #include "node/sql/sql_server.h"
-#include "proto/cluster_version.h"
 #include "tsdb/catalog/catalog.h"
 
 enum { POLL_MS = 500, FAILURES_BEFORE_SENDING = 3 };
@@ -142,12 +141,6 @@ static void clear_round(struct round *r)
     *r = (struct round){0};
 }
 
-static bool stores_streaks(const struct alerting *a)
-{
-    const struct tsdb *db = member_tsdb(a->service->member);
-    return db != NULL && tsdb_cluster_version(db) >= CLUSTER_VERSION_6;
-}
-
 static void take_reads(struct rule_sync *s)
 {
     struct alerting *a = s->alerting;
@@ -167,7 +160,7 @@ static void take_reads(struct rule_sync *s)
         s->owner = io_entropy_u64(a->service->io) >> 1 | 1;
         rule_states_load_alerts(a, buf_bytes(&r->alerts));
         s->streak_wall_ms = r->streak.last_wall_ms;
-        a->outages.streak = stores_streaks(a) ? r->streak : a->outages.streak;
+        a->outages.streak = r->streak;
     }
     if (r->loads && s->has_beat) {
         outage_watch_note_takeover(&a->outages, mark.beat_ms, a->monotonic_ms, a->now_ms);
@@ -251,7 +244,7 @@ static void start_if_due(struct rule_sync *s)
     bool beats =
         runs_rules != s->has_beat || (runs_rules && a->monotonic_ms >= s->beat_due_ms - advance_ms);
     beats &= !a->outages.is_blocked; /* the reserve of a full disk is for alerts */
-    bool has_new_streak = a->outages.streak.last_wall_ms != s->streak_wall_ms && stores_streaks(a);
+    bool has_new_streak = a->outages.streak.last_wall_ms != s->streak_wall_ms;
     bool commits =
         a->rules.is_loaded && (beats || has_new_streak || !TAILQ_EMPTY(&a->rules.ledger.changes));
     bool polls = !a->rules.is_loaded || index != s->applied_index || s->failure_count > 0 ||

@@ -11,7 +11,6 @@
 #include "io/object_url.h"
 #include "node/archive/archive_copy.h"
 #include "node/member/member_internal.h"
-#include "proto/cluster_version.h"
 #include "tsdb/settings/settings.h"
 
 enum {
@@ -102,8 +101,7 @@ static void propose(struct member *m, enum archive_event_kind kind, uint64_t num
     }
     struct buf body = {0};
     struct archive_event event = {kind, number, fit_text(text), 0};
-    if (kind == ARCHIVE_FAILED && m->archiver->copy != NULL &&
-        tsdb_cluster_version(m->db) >= CLUSTER_VERSION_4) {
+    if (kind == ARCHIVE_FAILED && m->archiver->copy != NULL) {
         event.lost_place_id = archive_copy_lost_place(m->archiver->copy);
     }
     archive_event_put(&body, &event);
@@ -147,8 +145,7 @@ static const struct peer *connected_member(const struct member *m, size_t positi
 
 static bool awaits_reports(const struct member *m)
 {
-    if (tsdb_cluster_version(m->db) < CLUSTER_VERSION_4 ||
-        m->now_ms >= m->leadership.role_ms + PLACE_REPORTS_WAIT_MS) {
+    if (m->now_ms >= m->leadership.role_ms + PLACE_REPORTS_WAIT_MS) {
         return false;
     }
     for (size_t i = 0; i < m->configuration.count; i++) {
@@ -260,7 +257,7 @@ static void check_place(struct member *m, const struct archive_status *s)
 void archiver_put_progress(const struct member *m, Tidemark__Peer__V1__Progress *progress)
 {
     const struct archiver *a = m->archiver;
-    if (m->db != NULL && tsdb_cluster_version(m->db) >= CLUSTER_VERSION_4) {
+    if (m->db != NULL) {
         progress->archive_check_term = a->dir[0] != '\0' ? a->place_term : member_hard(m)->term;
         progress->archive_lost_id = a->place_lost_id;
     }

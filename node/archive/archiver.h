@@ -8,7 +8,7 @@
  *
  * A leader that has never seen the archive directory cannot tell whether a missing one is new or
  * has vanished (archive_place.h). So every node checks its directory again in each term, and
- * reports the result. From cluster version 4 on, a new leader waits briefly for these reports. */
+ * reports the result. A new leader waits briefly for these reports. */
 #ifndef TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
 #define TIDEMARK_NODE_ARCHIVE_ARCHIVER_H
 

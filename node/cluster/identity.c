@@ -209,11 +209,6 @@ void identity_judge(const struct identity_view *view, const struct peer_hello *h
     }
 }
 
-uint32_t identity_version_max(const struct peer_hello *hello)
-{
-    return hello->cluster_version_max == 0 ? CLUSTER_VERSION_1 : hello->cluster_version_max;
-}
-
 void identity_judge_version(uint32_t cluster_version, const struct peer_hello *hello,
                             struct identity_judgement *judgement)
 {
@@ -221,7 +216,7 @@ void identity_judge_version(uint32_t cluster_version, const struct peer_hello *h
     if (verdict == IDENTITY_BAD || verdict == IDENTITY_OWN_ID || verdict == IDENTITY_FOREIGN) {
         return;
     }
-    if (identity_version_max(hello) < cluster_version) {
+    if (hello->cluster_version_max < cluster_version) {
         judge_as(judgement, IDENTITY_BAD,
                  "%s runs tidemarkd %s, which does not support cluster version %" PRIu32
                  ": upgrade that node",

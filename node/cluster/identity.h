@@ -85,8 +85,6 @@ struct identity_view {
 void identity_judge(const struct identity_view *view, const struct peer_hello *hello,
                     struct identity_judgement *out);
 
-/* The highest cluster version that the sender supports. */
-uint32_t identity_version_max(const struct peer_hello *hello);
 /* After identity_judge(): refuses a sender whose program cannot run at 'cluster_version'. This
  * replaces the verdicts that make a node set its data aside, because a program that is too old
  * must change nothing. */

@@ -128,9 +128,9 @@ static bool has_variable(const struct config_option *option)
     return !option->flag_only || strcmp(option->name, "config") == 0;
 }
 
-/* Rejects an unknown TIDEMARK_* variable only if it resembles a known one, because the client, the
- * tests and the parent process use that prefix too. The shared prefix is left out of the
- * comparison. */
+/* Rejects an unknown TIDEMARK_* variable only if it names a setting or resembles a known one,
+ * because the client, the tests and the parent process use that prefix too. The shared prefix is
+ * left out of the comparison. */
 static enum err_code check_unknown_variable(const char *name, struct err *e)
 {
     char variables[CONFIG_OPTIONS_MAX][CONFIG_VARIABLE_SIZE];
@@ -139,15 +139,14 @@ static enum err_code check_unknown_variable(const char *name, struct err *e)
     size_t count = 0;
     const struct config_option *options = config_options(&options_count);
     for (size_t i = 0; i < options_count; i++) {
-        if (has_variable(&options[i]) && !options[i].exact_variable) {
+        if (has_variable(&options[i])) {
             config_option_variable(&options[i], variables[count]);
             names[count] = variables[count] + sizeof prefix - 1;
             count++;
         }
     }
     const char *guess = config_option_guess(name + sizeof prefix - 1, names, count);
-    if (guess != NULL &&
-        misplaced_setting_refuse(bytes_str(name + sizeof prefix - 1), e) != ERR_OK) {
+    if (misplaced_setting_refuse(bytes_str(name + sizeof prefix - 1), e) != ERR_OK) {
         return err_wrap(e, "unknown variable %s", name);
     }
     return guess == NULL ? ERR_OK
@@ -172,7 +171,8 @@ static enum err_code take_variable(const char *name, const char *value, struct c
         enum err_code code = set_from(c, i, value, CONFIG_ENVIRONMENT, e);
         return code == ERR_OK ? ERR_OK : err_wrap(e, "%s", name);
     }
-    return check_unknown_variable(name, e);
+    /* Kubernetes sets TIDEMARK_HTTP_PORT=tcp://... for a service named tidemark-http. */
+    return strstr(value, "tcp://") == value ? ERR_OK : check_unknown_variable(name, e);
 }
 
 static enum err_code take_environment(const struct config_input *input, struct config *c,

@@ -104,6 +104,7 @@ struct config {
     uint64_t test_sql_memory;
     uint64_t test_log_keep; /* not in --help: member_options.log_keep */
     /* Not in --help: the version at which a new cluster starts; 0: the highest. */
+    bool upgrade_data;
     uint64_t test_cluster_version;
     enum wal_level wal_level; /* the initial level of a new standalone node */
     bool wal_level_given;
@@ -123,7 +124,6 @@ struct config {
     /* The credentials file; "": use the AWS_* environment variables. */
     char object_credentials[IO_PATH_MAX];
     bool instance_role;
-    bool strict_profiles;
     char object_store[IO_PATH_MAX]; /* the store's URL without a final slash; "": none */
     uint64_t object_cache_size;
     uint64_t until; /* only for salvage: the last log entry to recover; 0: all */

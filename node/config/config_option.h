@@ -39,9 +39,6 @@ struct config_option {
     bool hidden;         /* not in --help */
     /* The option has no environment variable or TOML key, except that --config has a variable. */
     bool flag_only;
-    /* An environment variable with a similar name is not reported as a typo. Set for options newer
-     * than 0.2.0, because that release ignores such variables. */
-    bool exact_variable;
 };
 
 const struct config_option *config_options(size_t *count);

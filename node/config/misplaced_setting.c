@@ -5,7 +5,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "base/log.h"
 #include "node/config/config_option.h"
 #include "tsdb/settings/parameter.h"
 
@@ -42,20 +41,4 @@ enum err_code misplaced_setting_refuse(struct bytes name, struct err *e)
         }
     }
     return ERR_OK;
-}
-
-void misplaced_setting_warn(const char *const *environment, struct log *log)
-{
-    static const char prefix[] = "TIDEMARK_";
-    for (const char *const *p = environment; p != NULL && *p != NULL; p++) {
-        if (strncmp(*p, prefix, sizeof prefix - 1) != 0) {
-            continue;
-        }
-        const char *name = *p + sizeof prefix - 1;
-        struct err e;
-        if (misplaced_setting_refuse(bytes_of(name, strcspn(name, "=")), &e) != ERR_OK) {
-            log_warn(log, "node", "variable-ignored", "name=%.*s reason=\"%s\"",
-                     (int)strcspn(*p, "="), *p, e.text);
-        }
-    }
 }

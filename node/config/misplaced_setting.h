@@ -11,7 +11,5 @@ struct log;
 /* ERR_INVALID, with advice, if 'name' spells a cluster setting and no node option. Case does not
  * matter, and neither does the choice among '.', '-' and '_'. */
 MUST_CHECK enum err_code misplaced_setting_refuse(struct bytes name, struct err *e);
-/* Logs each such TIDEMARK_ variable. It is no error, because earlier releases start with it. */
-void misplaced_setting_warn(const char *const *environment, struct log *log);
 
 #endif

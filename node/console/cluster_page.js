@@ -71,8 +71,7 @@ function diskUsers({ storage, logs }) {
 function lastBackup(nodes) {
   const [last] = nodes.map(node => node.last_backup).filter(Boolean).sort((a, b) => b.time_ms - a.time_ms);
   if (!last) {
-    return notice('warn', 'No backup is recorded', nodes.some(node => node.cluster_version >= 4)
-      ? 'Run "tidemark backup" on a schedule.' : 'The cluster records its backups after "tidemark upgrade finalize".');
+    return notice('warn', 'No backup is recorded', 'Run "tidemark backup" on a schedule.');
   }
   const age = Math.max(Date.now() - last.time_ms, 0);
   const time = wallText(last.time_ms - last.time_ms % SECOND, currentZone());

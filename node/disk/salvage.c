@@ -562,7 +562,10 @@ static enum err_code found(struct salvage *s, struct err *e)
     s->figures->directory_id = hard->directory_id;
     enum err_code code = control_add_era(&control, &era, e);
     if (code == ERR_OK) {
-        code = storage_require_version(s->storage, tsdb_cluster_version(s->db), e);
+        /* The first start raises an older state to the version of the directory. */
+        uint32_t version = tsdb_cluster_version(s->db);
+        code = storage_require_version(
+            s->storage, version > CLUSTER_VERSION_MIN ? version : CLUSTER_VERSION_MIN, e);
     }
     if (code == ERR_OK) {
         code = storage_put_hard(s->storage, hard, e);

@@ -65,8 +65,9 @@ struct storage_options {
     /* The level that the operator has named, or NULL. An existing directory keeps its own level, and
      * does not open if that is less durable. */
     const enum wal_level *wal_level;
-    bool has_no_peers; /* no cluster can refill a directory that has lost its hard state */
-    uint32_t timeline; /* the timeline, if the directory is new; 0: the first */
+    bool upgrades_data; /* a used directory below CLUSTER_VERSION_MIN opens too */
+    bool has_no_peers;  /* no cluster can refill a directory that has lost its hard state */
+    uint32_t timeline;  /* the timeline, if the directory is new; 0: the first */
     /* A salvage or restore fills the directory. Until storage_mark_filled(), an open without
      * this option fails with ERR_STATE. */
     bool filling;
@@ -79,8 +80,8 @@ struct storage_options {
 enum storage_log { STORAGE_RAFT, STORAGE_LOCAL };
 
 /* Makes or opens the directory, takes its lock, raises the start counter, and opens the logs that
- * it has. ERR_STATE: another process holds the lock. ERR_UNSUPPORTED: a newer format. ERR_CORRUPT:
- * hard state or control file lost, files of different moments, or the recovery mode refuses the
+ * it has. ERR_STATE: another process holds the lock. ERR_UNSUPPORTED: a newer format, or one
+ * that needs upgrades_data. ERR_CORRUPT: hard state or control file lost, files of different moments, or the recovery mode refuses the
  * local WAL. A standalone node's directory is unchanged after that refusal. */
 MUST_CHECK enum err_code storage_open(const struct storage_options *options, struct storage **out,
                                       struct err *e);

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Checks an existing data directory before a start writes to it. After a refusal, the operator can
  * put files back or correct an option as if the start had never been tried. */
+#include <inttypes.h>
+
 #include "base/mem.h"
 #include "io/io_twin.h"
 #include "node/disk/storage_state.h"
+#include "proto/cluster_version.h"
 
 static enum err_code read_hard_state(const struct storage *s, struct hard_state *out)
 {
@@ -50,11 +53,30 @@ static enum err_code check_level(const struct storage *s, enum wal_level named,
     return ERR_OK;
 }
 
+static enum err_code check_version(const struct storage *s, struct err *e)
+{
+    uint32_t version = 0;
+    enum err_code code =
+        io_twin_read_format(s->io, s->dir, "hard-state", HARD_STATE_MAGIC, &version, e);
+    if (code != ERR_OK || version >= CLUSTER_VERSION_MIN) {
+        return code;
+    }
+    return err_set(e, ERR_UNSUPPORTED,
+                   "%s is at cluster version %" PRIu32
+                   ", and this release needs %d; make a backup, "
+                   "stop all nodes, and start each with --upgrade-data, after which no release "
+                   "before 0.6.0 can open the data",
+                   s->dir, version, CLUSTER_VERSION_MIN);
+}
+
 static enum err_code check_files(struct storage *s, const struct storage_options *o,
                                  const struct hard_state *hard, const struct control *control,
                                  struct err *e)
 {
-    enum err_code code = storage_check_moments(s, hard, control, &s->has_outdated_log, e);
+    enum err_code code = o->upgrades_data ? ERR_OK : check_version(s, e);
+    if (code == ERR_OK) {
+        code = storage_check_moments(s, hard, control, &s->has_outdated_log, e);
+    }
     if (code == ERR_OK && o->wal_level != NULL) {
         code = check_level(s, *o->wal_level, control, e);
     }

@@ -57,7 +57,7 @@ static enum err_code stage_empty_node(struct steps *s, struct err *e)
     code = code == ERR_OK ? io_mkdir(s->io, s->staging, e) : code;
     code = code == ERR_OK ? io_sync_dir(s->io, s->options->dir, e) : code;
     code = code == ERR_OK ? hard_state_create(s->io, s->staging, s->file->name, &file, e) : code;
-    code = code == ERR_OK ? hard_state_require_version(file, CLUSTER_VERSION_6, e) : code;
+    code = code == ERR_OK ? hard_state_require_version(file, CLUSTER_VERSION_MIN, e) : code;
     if (code == ERR_OK) {
         struct hard_state *hard = mem_dup(hard_state_get(file), sizeof *hard);
         hard->cluster_id = s->file->next.cluster_id;
@@ -233,6 +233,6 @@ enum err_code storage_put_succession(struct storage *s, const struct succession 
 {
     /* An older program would ignore the file, and take part in the old cluster again. */
     enum err_code code = storage_refuse_failed(s, e);
-    code = code == ERR_OK ? storage_require_version(s, CLUSTER_VERSION_6, e) : code;
+    code = code == ERR_OK ? storage_require_version(s, CLUSTER_VERSION_MIN, e) : code;
     return code == ERR_OK ? succession_write(s->io, s->dir, next, e) : code;
 }

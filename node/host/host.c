@@ -53,6 +53,7 @@ static void work_opening(void *context)
         .recovery_mode = c->recovery_mode_given ? (int)c->recovery_mode : -1,
         .wal_level = c->wal_level_given ? &c->wal_level : NULL,
         .has_no_peers = !c->cluster,
+        .upgrades_data = c->upgrade_data,
         .progress = &o->progress,
         .cold_place = &place,
     };

@@ -22,7 +22,6 @@
 #include "io/fatal_signal.h"
 #include "io/private_tmp.h"
 #include "node/archive/restore.h"
-#include "node/config/misplaced_setting.h"
 #include "node/config/restore_flags.h"
 #include "node/disk/salvage.h"
 #include "node/host/host.h"
@@ -136,8 +135,7 @@ static struct s3_sources s3_sources_of(const struct config *config, struct io *i
     return (struct s3_sources){.io = io,
                                .environment = read_variable,
                                .file = config->object_credentials,
-                               .allows_instance_role = config->instance_role,
-                               .has_strict_profiles = config->strict_profiles};
+                               .allows_instance_role = config->instance_role};
 }
 
 static void log_credentials(void *log, const char *text)
@@ -177,7 +175,6 @@ static int run(const struct config *config, struct io *io, const struct host_pro
     log_info(&log, "node", "start", "version=%s data=%s client=%s peer=%s", TIDEMARK_VERSION,
              config->data_dir, config->advertise_client, config->advertise_peer);
     host_limits_raise_files(&log);
-    misplaced_setting_warn((const char *const *)program->environment, &log);
     if (config_is_hidden_from_clients(config)) {
         log_warn(&log, "node", "hidden-from-clients",
                  "client=%s reason=\"clients on other machines cannot reach this address; set "

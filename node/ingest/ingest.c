@@ -35,7 +35,6 @@
 #include "node/ingest/ingest_internal.h"
 #include "node/member/checkpoint/member_series.h"
 #include "node/member/commit/member_propose.h"
-#include "proto/cluster_version.h"
 #include "proto/influx/line_protocol.h"
 #include "tsdb/access/access.h"
 #include "tsdb/apply/loss_account.h"
@@ -358,9 +357,8 @@ static enum ingest_state change_catalog(struct ingest *in)
 static enum ingest_state recovery_for(const struct ingest *in, const struct member_reply *reply)
 {
     /* Another parse finds the lines of the new series, so that only those are refused. */
-    bool may_divide = err_cause_is_series_limit(reply->cause) &&
-                      !in->options.series_limits.distrusts_filters &&
-                      catalog_cluster_version(in->catalog) >= CLUSTER_VERSION_5;
+    bool may_divide =
+        err_cause_is_series_limit(reply->cause) && !in->options.series_limits.distrusts_filters;
     if (is_outdated(reply->code) || may_divide) {
         return CATCHING_UP;
     }

@@ -9,7 +9,6 @@
 #include "node/access/line_rights.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/line_records.h"
-#include "proto/cluster_version.h"
 #include "proto/influx/line_protocol.h"
 #include "proto/ingest/data_format.h"
 #include "proto/tidemark/v1/data.fields.h"
@@ -197,8 +196,7 @@ static bool route(struct ingest_request *r, const struct catalog *catalog)
     }
     const struct database *d = catalog_find_database(catalog, link.parent);
     bool may_change = false;
-    if (link.policy.size == 0 && d != NULL &&
-        catalog_cluster_version(catalog) >= CLUSTER_VERSION_6) {
+    if (link.policy.size == 0 && d != NULL) {
         const char *name = database_setting(d, POLICY_DEFAULT_SETTING);
         link.policy = bytes_str(name != NULL ? name : "");
         may_change = name != NULL || policy_is_separating(d);
@@ -413,7 +411,7 @@ static void on_write_lines(struct grpc_call *grpc, struct bytes message, void *c
         grpc_call_finish(grpc, GRPC_INVALID_ARGUMENT, "not a valid message");
         return;
     }
-    /* "tidemark influx copy" adds the suffixes itself. In release 0.5.0, nothing else tells its
+    /* "tidemark influx copy" adds the suffixes itself. Nothing else tells its
      * requests from those of an import. */
     request.has_stored_names = precision.size == 0 && request.now_ns == 0;
     if (make_request(s, precision, &request, &e) != ERR_OK) {
@@ -427,8 +425,6 @@ const struct service_method service_lines_methods[] = {
     {"/tidemark.v1.Data/WriteLines", .serve = on_write_lines, .checks_readiness = true},
     {"/tidemark.v1.Data/WriteRows", .serve = ingest_rows_serve, .checks_readiness = true},
     {"/tidemark.v1.Data/WriteJson", .serve = ingest_json_serve, .checks_readiness = true},
-    {"/tidemark.v1.Data/WriteJsonWithOptions", .serve = ingest_json_serve,
-     .checks_readiness = true},
     {"/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", .serve = ingest_otlp_serve,
      .batch_advice = "set send_batch_max_size in the collector's batch processor"},
     {0},

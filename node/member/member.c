@@ -278,7 +278,12 @@ static void copy_options(struct member *m, const struct member_options *o)
     m->options.tier = o->tier;
     m->options.cluster_version_max =
         o->cluster_version_max != 0 ? o->cluster_version_max : CLUSTER_VERSION_MAX;
-    m->options.cluster_version_new = o->cluster_version_new;
+    m->options.cluster_version_min = m->options.cluster_version_max < CLUSTER_VERSION_MIN
+                                         ? m->options.cluster_version_max
+                                         : CLUSTER_VERSION_MIN;
+    m->options.cluster_version_new =
+        o->cluster_version_new != 0 ? o->cluster_version_new : m->options.cluster_version_min;
+    CHECK(m->options.cluster_version_new >= m->options.cluster_version_min);
     CHECK(m->options.cluster_version_new <= m->options.cluster_version_max);
     m->random = random_seeded(o->seed);
 }

@@ -99,10 +99,10 @@ struct member_options {
     unsigned weaken; /* safety rules that a test disables (member_weaken.h); 0 in production */
     unsigned weaken_state; /* safety rules of the tsdb that a test disables: enum tsdb_weaken */
     /* A new cluster or standalone node starts at this cluster version, if all initial members
-     * support it. 0: version 1. */
+     * support it. 0: the lowest that the program serves. */
     uint32_t cluster_version_new;
-    /* The highest supported cluster version. The simulator lowers it to imitate an older release.
-     * 0: CLUSTER_VERSION_MAX. */
+    /* The highest supported cluster version. The simulator lowers it to imitate an older release,
+     * which then serves at that version. 0: CLUSTER_VERSION_MAX. */
     uint32_t cluster_version_max;
     const char *archive_dir;                    /* NULL or "": none */
     const struct object_stores *archive_stores; /* borrowed; set if archive_dir is a URL */

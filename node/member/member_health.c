@@ -183,7 +183,7 @@ static bool is_slow_interval(const struct member *m, enum slow_cause cause)
 {
     uint64_t ms = delay_of(m, cause);
     return ms >= floor_ms(m, cause) &&
-           member_health_majority_is_within(m, ms / SLOW_FACTOR, ms + MEMBER_PROGRESS_MS, false);
+           member_health_majority_is_within(m, ms / SLOW_FACTOR, ms + MEMBER_PROGRESS_MS);
 }
 
 static unsigned count_on(unsigned count, bool goes_on)
@@ -201,8 +201,8 @@ static uint64_t intervals_needed(const struct member *m, enum slow_cause cause)
     }
     uint64_t ms = delay_of(m, cause);
     uint64_t span_ms = (ms / 2) + MEMBER_PROGRESS_MS;
-    bool may_be_burst = cause == SLOW_DISK &&
-                        !member_health_majority_is_within(m, ms / BURST_SYNCS_MAX, span_ms, false);
+    bool may_be_burst =
+        cause == SLOW_DISK && !member_health_majority_is_within(m, ms / BURST_SYNCS_MAX, span_ms);
     return may_be_burst ? larger(2 * ms / MEMBER_PROGRESS_MS, SLOW_INTERVALS) : SLOW_INTERVALS;
 }
 
@@ -234,7 +234,7 @@ static void judge(struct member *m, enum slow_cause cause)
     }
 }
 
-/* A commit beyond our own log proves that a majority's disks work, also on release 0.5.0. Their
+/* A commit beyond our own log proves that a majority's disks work. Their
  * reports tell that from disks that are all slow, and take turns. */
 static bool is_left_behind(const struct member *m)
 {
@@ -244,7 +244,7 @@ static bool is_left_behind(const struct member *m)
     }
     struct replica_status s = replica_status(m->replica);
     return s.commit_heard > s.durable_index &&
-           member_health_majority_is_within(m, QUICK_MS, MEMBER_DISK_STALL_MS, true);
+           member_health_majority_is_within(m, QUICK_MS, MEMBER_DISK_STALL_MS);
 }
 
 /* A lack of CPU time lengthens all other waits, so the causes are ordered. */

@@ -35,12 +35,11 @@ enum health_weaken {
     HEALTH_WEAKEN_SHUNNING = 1U << 5,   /* H4: no node is shunned */
     HEALTH_WEAKEN_LAGGING = 1U << 6,    /* H5: requests wait for a lagging node */
     HEALTH_WEAKEN_ABSENCE = 1U << 7,    /* H6: a stalled peer counts as present */
-    HEALTH_WEAKEN_REPORTS = 1U << 8,    /* the node reports nothing, as release 0.5.0 */
 };
 
 /* What this node knows of a peer's health, and of the link to it. It begins anew with each link. */
 struct peer_health {
-    bool reports; /* false for release 0.5.0 */
+    bool has_reported;
     bool is_stalled, is_shunned;
     bool hears_us;
     uint32_t voters_reached;
@@ -111,16 +110,14 @@ void member_health_message(const struct member *m, char *dst, size_t size);
 
 /* Bytes have arrived from the peer. 'size' is 0 for a part of a message. */
 void member_health_heard(struct member *m, uint64_t peer_id, size_t size);
-/* Fills the report for one peer. Returns false if there is none to send. */
-bool member_health_put_report(const struct member *m, const struct peer *p,
+/* Fills the report for one peer. */
+void member_health_put_report(const struct member *m, const struct peer *p,
                               Tidemark__Peer__V1__Health *out);
-/* 'report' may be NULL. */
 void member_health_take_report(struct member *m, struct peer *p,
                                const Tidemark__Peer__V1__Health *report);
 /* Whether a majority of the voters, without this node, has stayed at or below 'delay_ms' for
- * 'span_ms'. A peer that reports nothing counts only if 'trusts_old' is set. */
-bool member_health_majority_is_within(const struct member *m, uint64_t delay_ms, uint64_t span_ms,
-                                      bool trusts_old);
+ * 'span_ms'. */
+bool member_health_majority_is_within(const struct member *m, uint64_t delay_ms, uint64_t span_ms);
 /* The other voters with which this node can talk in both directions. */
 uint32_t member_health_voters_reached(const struct member *m);
 /* The round trip to the nearest majority; 0 if it is unknown. */

@@ -46,7 +46,7 @@ static void shun(struct member *m)
 static const struct peer *find_successor(const struct member *m)
 {
     const struct peer *p = member_peer_find(m, member_leadership_successor(m));
-    bool is_good = p != NULL && member_leadership_is_fit(m, p->id) && p->health.reports &&
+    bool is_good = p != NULL && member_leadership_is_fit(m, p->id) && p->health.has_reported &&
                    p->health.voters_reached >= member_health_voters_reached(m);
     return is_good ? p : NULL;
 }

@@ -18,7 +18,8 @@ static bool is_heard(const struct member *m, const struct peer *p)
 
 static bool is_reached(const struct member *m, const struct peer *p)
 {
-    return p->health.reports ? is_heard(m, p) && p->health.hears_us : member_peer_is_lively(m, p);
+    return p->health.has_reported ? is_heard(m, p) && p->health.hears_us
+                                  : member_peer_is_lively(m, p);
 }
 
 static bool is_voter(const struct member *m, const struct peer *p)
@@ -35,7 +36,7 @@ void member_health_heard(struct member *m, uint64_t peer_id, size_t size)
     }
 }
 
-bool member_health_put_report(const struct member *m, const struct peer *p,
+void member_health_put_report(const struct member *m, const struct peer *p,
                               Tidemark__Peer__V1__Health *out)
 {
     tidemark__peer__v1__health__init(out);
@@ -47,7 +48,6 @@ bool member_health_put_report(const struct member *m, const struct peer *p,
     out->sent_ms = m->now_ms;
     out->echo_ms = p->health.sent_ms;
     out->echo_age_ms = m->now_ms - p->clock_at_ms;
-    return !member_health_is_weakened(m, HEALTH_WEAKEN_REPORTS);
 }
 
 static void take_echo(struct peer_health *h, const Tidemark__Peer__V1__Health *report,
@@ -75,8 +75,7 @@ static struct recovery_point settled_point(const struct member *m)
     return point;
 }
 
-/* The echo of our own clock tells the earliest time at which the report was sent. Release 0.5.0
- * sends none. */
+/* The echo of our own clock tells the earliest time at which the report was sent. */
 static void advance_point(struct member *m, const struct peer *p,
                           const Tidemark__Peer__V1__Health *report)
 {
@@ -87,7 +86,7 @@ static void advance_point(struct member *m, const struct peer *p,
     }
     bool leads = member_is_leader(m);
     uint64_t sent_ms = m->now_ms;
-    if (!leads && report != NULL) {
+    if (!leads) {
         sent_ms = report->echo_ms != 0 ? report->echo_ms + report->echo_age_ms : 0;
     }
     if (sent_ms != 0 && (leads || replica_status(m->replica).leader == p->id)) {
@@ -110,10 +109,7 @@ void member_health_take_report(struct member *m, struct peer *p,
 {
     struct peer_health *h = &p->health;
     advance_point(m, p, report);
-    h->reports = report != NULL && !member_health_is_weakened(m, HEALTH_WEAKEN_REPORTS);
-    if (!h->reports) {
-        return;
-    }
+    h->has_reported = true;
     h->is_stalled = report->stalled;
     h->is_shunned = report->shunned;
     h->voters_reached = report->voters_reached;
@@ -123,8 +119,7 @@ void member_health_take_report(struct member *m, struct peer *p,
     take_echo(h, report, m->now_ms);
 }
 
-bool member_health_majority_is_within(const struct member *m, uint64_t delay_ms, uint64_t span_ms,
-                                      bool trusts_old)
+bool member_health_majority_is_within(const struct member *m, uint64_t delay_ms, uint64_t span_ms)
 {
     if (member_health_is_weakened(m, HEALTH_WEAKEN_COMPARISON)) {
         return true;
@@ -132,9 +127,8 @@ bool member_health_majority_is_within(const struct member *m, uint64_t delay_ms,
     size_t count = 0;
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
-        bool is_within = p->health.reports
-                             ? delay_history_peak_ms(&p->health.delays, span_ms) <= delay_ms
-                             : trusts_old;
+        bool is_within =
+            p->health.has_reported && delay_history_peak_ms(&p->health.delays, span_ms) <= delay_ms;
         count += is_voter(m, p) && member_peer_is_lively(m, p) && is_within ? 1 : 0;
     }
     return count > configuration_voters(&m->configuration) / 2;

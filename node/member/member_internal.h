@@ -82,6 +82,7 @@ struct member_config {
     unsigned wal_level; /* the initial WAL level of a new data directory */
     bool is_wal_level_default;
     uint32_t cluster_version_new;
+    uint32_t cluster_version_min;
     uint32_t cluster_version_max;
     uint64_t log_keep;
     bool listens_first;

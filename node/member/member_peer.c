@@ -257,7 +257,8 @@ void member_send_progress(struct member *m)
         const struct peer *p = &m->peers.items[i];
         Tidemark__Peer__V1__Health health;
         if (p->connected) {
-            progress.health = member_health_put_report(m, p, &health) ? &health : NULL;
+            member_health_put_report(m, p, &health);
+            progress.health = &health;
             member_send_message(m, p->id, &message);
         }
     }
@@ -326,7 +327,9 @@ static void take_progress(struct member *m, uint64_t peer_id,
         p->archive_check_term = progress->archive_check_term;
         p->archive_lost_id = progress->archive_lost_id;
         member_erasure_take_progress(m, &p->erasure, progress);
-        member_health_take_report(m, p, progress->health);
+        if (progress->health != NULL) {
+            member_health_take_report(m, p, progress->health);
+        }
     }
 }
 

@@ -36,7 +36,7 @@ void member_hello_note(struct peer *p, const struct peer_hello *hello)
     p->counter = hello->start_counter;
     p->nonce = hello->nonce;
     p->cluster_id = hello->cluster_id;
-    p->cluster_version_max = identity_version_max(hello);
+    p->cluster_version_max = hello->cluster_version_max;
     memcpy(p->version, hello->version, sizeof p->version);
     memcpy(p->name, hello->name, sizeof p->name);
     memcpy(p->peer_address, hello->peer_address, sizeof p->peer_address);
@@ -210,7 +210,7 @@ static void judge(struct member *m, uint64_t offer, const struct peer_hello *hel
     struct identity_view view = view_of(m);
     struct identity_judgement judgement;
     identity_judge(&view, hello, &judgement);
-    identity_judge_version(storage_cluster_version(m->storage), hello, &judgement);
+    identity_judge_version(member_upgrade_required(m), hello, &judgement);
     member_succession_judge(m, hello, &judgement);
     member_copy_judge(m, hello, &judgement);
     switch (judgement.verdict) {

@@ -82,7 +82,7 @@ static bool is_healthy(const struct member *m)
     if (member_level_reads_here(m)) {
         return true;
     }
-    if (m->state != MEMBER_RUNNING || !m->formed) {
+    if (m->state != MEMBER_RUNNING || !m->formed || member_upgrade_is_starting(m)) {
         return false;
     }
     struct replica_status status = replica_status(m->replica);
@@ -167,6 +167,9 @@ static void put_message(const struct member *m, char *dst, size_t size)
     }
     if (dst[0] == '\0' && member_jobs_stalled_ms(m) > 0) {
         member_health_message(m, dst, size);
+    }
+    if (dst[0] == '\0' && member_upgrade_is_migrating(m)) {
+        (void)snprintf(dst, size, "%s", MEMBER_MIGRATION_TEXT);
     }
     if (dst[0] == '\0') {
         put_no_leader(m, dst, size);

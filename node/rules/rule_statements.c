@@ -9,7 +9,6 @@
 #include "node/rules/rule_query.h"
 #include "node/rules/rule_store.h"
 #include "node/rules/rule_syntax.h"
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/core/sql_strings.h"
 #include "sql/session/sql_rule_hooks.h"
@@ -74,13 +73,9 @@ static bool may_edit(const struct edit *e)
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION, "%s cannot run inside a transaction block",
                  x->tag);
         sql_hint(c, "It commits by itself. Commit first, or turn on the driver's autocommit.");
-    } else if (sql_execution_newest_catalog(x, false) != NULL &&
-               catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
-        sql_fail(
-            c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-            "rules and continuous queries need cluster version 5: run `tidemark upgrade finalize`");
+        return false;
     }
-    return !sql_failed(c) && sql_need_database(x, e->database) &&
+    return sql_execution_newest_catalog(x, false) != NULL && sql_need_database(x, e->database) &&
            sql_transaction_forbid_rerun(x->transaction, c);
 }
 

@@ -6,7 +6,7 @@
  *   marks  (id, serial, owner, beat_ms)   one row for each of those tables
  *   progress (id, last_ns, due_ns)        one row for each continuous query
  *
- * From cluster version 6 on, the row -1 of 'progress' holds the fields of struct outage_streak.
+ * The row -1 of 'progress' holds the fields of struct outage_streak.
  *
  * A transaction on rules or alerts first raises the serial of that table, and so locks it.
  *

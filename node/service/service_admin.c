@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "node/service/service_internal.h"
-#include "proto/cluster_version.h"
 #include "proto/message.h"
 #include "proto/tidemark/log/v1/log.pb-c.h"
 #include "proto/tidemark/v1/admin.fields.h"
@@ -359,7 +358,7 @@ static void set(struct grpc_call *grpc, struct bytes message, struct service *s,
     const char *text = value;
     struct admin_call *a = begin(s, grpc, done_set);
     uint32_t version = member_status(s->member).cluster_version;
-    if (version >= CLUSTER_VERSION_2 && parameter_find(name, &p)) {
+    if (parameter_find(name, &p)) {
         (void)snprintf(name, sizeof name, "%s", p.setting->name);
         text = parameter_translate(&p, value, true, room);
         parameter_warn_of_unit(&p, value, a->warning);

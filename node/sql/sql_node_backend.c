@@ -5,7 +5,6 @@
 
 #include "node/sql/sql_disk_usage.h"
 #include "proto/cluster_status.h"
-#include "proto/cluster_version.h"
 #include "proto/table_steps.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
@@ -221,12 +220,8 @@ static enum err_code sync_log(void *self, struct err *e)
  * also be able to log in while there is no leader, so the read barrier may fail. */
 static void catch_up_for_login(struct sql_node_backend *b)
 {
-    struct catalog *catalog = b->ops->catalog(b->node);
-    if (catalog_cluster_version(catalog) >= CLUSTER_VERSION_2) {
-        b->deadline_ms = monotonic_ms(b) + SQL_LIMIT_LOGIN_BARRIER_MS;
-        attempt(b, &(struct sql_request){.kind = SQL_REQUEST_CATCH_UP});
-    }
-    catalog_unref(catalog);
+    b->deadline_ms = monotonic_ms(b) + SQL_LIMIT_LOGIN_BARRIER_MS;
+    attempt(b, &(struct sql_request){.kind = SQL_REQUEST_CATCH_UP});
 }
 
 static enum err_code confirm(void *self, enum sql_confirmation what, struct err *e)
@@ -479,15 +474,6 @@ static enum err_code set_setting(void *self, const char *name, const char *value
     b->deadline_ms = monotonic_ms(b) + (slow ? SQL_LIMIT_CHECKPOINT_MS : SQL_LIMIT_FAILOVER_MS);
     enum err_code code = conclude_change(b, &r, send_command(b, &r, true), e);
     buf_deinit(&body);
-    /* Prefer our own message, because an older leader cannot name the required cluster version. */
-    if (code == ERR_NOT_FOUND) {
-        struct catalog *catalog = b->ops->catalog(b->node);
-        size_t place = 0;
-        enum err_code own =
-            settings_find_at(bytes_str(name), catalog_cluster_version(catalog), &place, e);
-        catalog_unref(catalog);
-        return own != ERR_OK ? own : code;
-    }
     if (code != ERR_OK) {
         return code;
     }
@@ -565,14 +551,10 @@ static enum err_code list_locks(void *self, struct buf *out, struct err *e)
     return repeat(self, &r, e);
 }
 
-/* Below version 5, the leader may run a program whose grants lack the commit index. */
 static bool grants_are_barriers(void *self)
 {
     struct sql_node_backend *b = self;
-    struct catalog *catalog = b->ops->catalog(b->node);
-    bool is_supported = catalog_cluster_version(catalog) >= CLUSTER_VERSION_5;
-    catalog_unref(catalog);
-    return is_supported && !b->ops->is_standalone(b->node);
+    return !b->ops->is_standalone(b->node);
 }
 
 static const struct sql_lock_backend lock_calls = {

@@ -33,9 +33,6 @@ static void close_one(struct survey *s)
 
 static const char *failure_of(enum err_code code)
 {
-    if (code == ERR_UNSUPPORTED) {
-        return "it runs a release before 0.4.0";
-    }
     return code == ERR_DEADLINE ? "it has not answered in time" : "it is not connected";
 }
 

@@ -21,6 +21,7 @@ static inline void open_with_peer(struct solo *s)
     struct peer_hello hello = {.directory_id = PEER,
                                .start_counter = 1,
                                .nonce = 5,
+                               .cluster_version_max = CLUSTER_VERSION_MIN,
                                .cluster_id = member_status(s->member).cluster_id,
                                .name = "n2",
                                .peer_address = "b:1"};

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "proto/wire.h"
+#include "tsdb/codec/shared_block.h"
 #include "tsdb/cold/cold_wait.h"
 #include "tsdb/query/scan_protobuf.h"
 
@@ -138,6 +139,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .segment_size = s->options.segment_size == 0 ? 64 * 1024 : s->options.segment_size,
         .recovery_mode = s->options.has_recovery_mode ? (int)s->options.recovery_mode : -1,
         .has_no_peers = s->options.peer_count == 0,
+        .upgrades_data = s->options.upgrades_data,
         .weaken = s->options.weaken_storage,
     };
     if (storage_open(&storage, &s->storage, e) != ERR_OK) {
@@ -156,6 +158,7 @@ bool solo_try_start(struct solo *s, struct err *e)
         .wal_level = s->options.wal_level,
         .is_wal_level_default = s->options.is_wal_level_default,
         .cluster_version_new = s->options.cluster_version_new,
+        .cluster_version_max = s->options.cluster_version_max,
         .seed = 1,
         .part_size = s->options.part_size,
         .cache_size_max = s->options.cache_size,
@@ -300,6 +303,7 @@ void solo_connect(struct solo *s, uint64_t id, const char *name)
                                .directory_id = id,
                                .start_counter = 1,
                                .nonce = 5,
+                               .cluster_version_max = CLUSTER_VERSION_MIN,
                                .cluster_id = member_status(s->member).cluster_id};
     (void)snprintf(hello.name, sizeof hello.name, "%s", name);
     (void)snprintf(hello.peer_address, sizeof hello.peer_address, "%s:7071", name);
@@ -527,6 +531,14 @@ enum err_code solo_write_series(struct solo *s, int64_t time, size_t count)
     enum err_code code = solo_propose(s, COMMAND_WRITE, buf_bytes(&body));
     buf_deinit(&body);
     return code;
+}
+
+void solo_write_blocks(struct solo *s, int64_t round)
+{
+    enum { ROWS = SHARED_LARGE_SERIES_ROWS_MAX + 1 };
+    for (int64_t row = 0; row < ROWS; row++) {
+        CHECK(solo_write_series(s, round * ROWS + row, SOLO_ROWS_MAX) == ERR_OK);
+    }
 }
 
 enum err_code solo_write(struct solo *s, int64_t time)

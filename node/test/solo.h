@@ -6,6 +6,7 @@
 
 #include "node/disk/storage.h"
 #include "node/member/member.h"
+#include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
 #include "testkit/fake_disk.h"
 
@@ -17,15 +18,17 @@ struct solo_options {
     bool has_recovery_mode;    /* as if an option had named the next field */
     enum wal_recovery_mode recovery_mode;
     unsigned weaken_storage;      /* enum storage_weaken */
-    uint32_t cluster_version_new; /* 0: version 1 */
-    size_t peer_count;            /* 0: alone */
-    size_t part_size;             /* of a piece of a large write; 0: as in production */
-    uint64_t segment_size;        /* of the logs; 0: 64 KiB, too small for a large change */
-    size_t cache_size;            /* of applied entries in memory; 0: as in production */
-    size_t checkpoint_step;       /* bytes of a checkpoint written at a time; 0: as in production */
-    unsigned weaken;              /* node/member/member_weaken.h */
-    uint64_t disk_timeout_ms;     /* 0: as in production */
-    const char *archive_dir;      /* NULL: none */
+    uint32_t cluster_version_new; /* 0: CLUSTER_VERSION_MIN */
+    uint32_t cluster_version_max; /* imitates an older release; 0: this one */
+    bool upgrades_data;
+    size_t peer_count;        /* 0: alone */
+    size_t part_size;         /* of a piece of a large write; 0: as in production */
+    uint64_t segment_size;    /* of the logs; 0: 64 KiB, too small for a large change */
+    size_t cache_size;        /* of applied entries in memory; 0: as in production */
+    size_t checkpoint_step;   /* bytes of a checkpoint written at a time; 0: as in production */
+    unsigned weaken;          /* node/member/member_weaken.h */
+    uint64_t disk_timeout_ms; /* 0: as in production */
+    const char *archive_dir;  /* NULL: none */
     const struct object_stores *archive_stores; /* if that is a URL */
     struct member_tier_options tier;
     bool hold_apply_when_open; /* once the state is open, the apply lane stands still */
@@ -112,6 +115,8 @@ enum err_code solo_write_rows(struct solo *s, int64_t time, size_t count);
 enum err_code solo_write_key(struct solo *s, struct bytes key, int64_t time);
 /* 'count' rows, each of a series of its own. */
 enum err_code solo_write_series(struct solo *s, int64_t time, size_t count);
+/* Gives SOLO_ROWS_MAX series enough rows for a block each. Each round has later times. */
+void solo_write_blocks(struct solo *s, int64_t round);
 /* Creates t.kv and writes the times 1 to 'rows', one write each. */
 void solo_fill(struct solo *s, int64_t rows);
 /* Rows of t.kv that can be read now; -1: it can't be read. */

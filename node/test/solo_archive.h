@@ -3,6 +3,9 @@
 #ifndef TIDEMARK_NODE_TEST_SOLO_ARCHIVE_H
 #define TIDEMARK_NODE_TEST_SOLO_ARCHIVE_H
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "base/mem.h"
 #include "node/archive/archiver.h"
 #include "node/archive/restore.h"
@@ -10,6 +13,15 @@
 #include "proto/backup_description.h"
 #include "testkit/fake_disk_damage.h"
 #include "testkit/test.h"
+
+/* Returns 'dst', which gets the path of an archive file of the first timeline. */
+static inline const char *solo_archive_path(const struct solo *s, const char *dir, uint64_t number,
+                                            char dst[IO_PATH_MAX])
+{
+    (void)snprintf(dst, IO_PATH_MAX, "%s/00000001%016" PRIX64 "-%016" PRIx64, dir, number,
+                   member_status(s->member).cluster_id);
+    return dst;
+}
 
 static inline void solo_checkpoint(struct solo *s)
 {
@@ -67,11 +79,11 @@ static inline void solo_back_up(struct solo *s)
     buf_deinit(&encoded);
 }
 
-/* The backup has the row of time 1. */
+/* The backup has the row of time 1. 'version' is that of an older release, or 0. */
 static inline void solo_open_archiving_at(struct solo *s, unsigned level, uint32_t version)
 {
     solo_open(s, (struct solo_options){.wal_level = level,
-                                       .cluster_version_new = version,
+                                       .cluster_version_max = version,
                                        .archive_dir = "/archive"});
     solo_run(s, 1500);
     EXPECT_OK(solo_set(s, "checkpoint_completion_target", "0"));
@@ -82,7 +94,7 @@ static inline void solo_open_archiving_at(struct solo *s, unsigned level, uint32
 
 static inline void solo_open_archiving(struct solo *s, unsigned level)
 {
-    solo_open_archiving_at(s, level, 2);
+    solo_open_archiving_at(s, level, 0);
 }
 
 /* A restore point, which completes the open file. The archiver has not run yet. */

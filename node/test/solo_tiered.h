@@ -60,8 +60,7 @@ static inline void tiered_cool_batch(struct tiered *t)
 static inline void tiered_open(struct tiered *t)
 {
     *t = (struct tiered){0};
-    solo_open(&t->solo, (struct solo_options){
-                            .wal_level = 2, .cluster_version_new = 3, .archive_dir = "/archive"});
+    solo_open(&t->solo, (struct solo_options){.wal_level = 2, .archive_dir = "/archive"});
     solo_run(&t->solo, 1500);
     solo_crash(&t->solo, false);
     t->io = fake_disk_io(t->solo.disk);
@@ -73,6 +72,7 @@ static inline void tiered_open(struct tiered *t)
     tiered_start(t, true);
     EXPECT_OK(solo_set(&t->solo, "checkpoint_completion_target", "0"));
     EXPECT_OK(solo_set(&t->solo, "archive_mode", "on"));
+    EXPECT_OK(solo_set(&t->solo, "ts.checkpoint.keep", "0ms"));
     EXPECT_OK(solo_set(&t->solo, "ts.tier.cold_after", "1h"));
     EXPECT_OK(solo_make_table(&t->solo));
     tiered_cool_batch(t);

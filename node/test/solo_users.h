@@ -46,7 +46,7 @@ static inline void solo_grant(struct solo *s, unsigned rights, const char *table
 
 static inline void solo_open_without_users(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 2, .cluster_version_new = 2});
+    solo_open(s, (struct solo_options){.wal_level = 2});
     solo_run(s, 100);
     REQUIRE_OK(solo_make_table(s));
 }

@@ -41,14 +41,12 @@ TEST(access_gate, a_state_that_has_lost_its_users_serves_nobody)
     EXPECT(!is_open(&g, (struct access_gate_facts){.caught_up = true}, false));
 }
 
-TEST(access_gate, the_first_admin_comes_before_any_client_but_after_the_upgrade)
+TEST(access_gate, the_first_admin_comes_before_any_client)
 {
     struct access_gate g = {.awaits_admin = true};
     struct access_gate_facts f = {.joined_before = true};
     EXPECT(!is_open(&g, f, false));
     f.caught_up = true;
-    EXPECT(is_open(&g, f, false));
-    f.supports_users = true;
     EXPECT(!is_open(&g, f, false));
     f.has_users = true;
     EXPECT(is_open(&g, f, false));

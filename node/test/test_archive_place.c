@@ -54,7 +54,8 @@ TEST(archive_place, deleting_old_files_or_losing_an_unused_directory_is_no_failu
     solo_open_archiving(&s, 2);
     REQUIRE_OK(io_rename(fake_disk_io(s.disk), "/archive", "/away", NULL));
     expect_failure(&s, false);
-    fake_disk_remove(s.disk, "/archive/000000010000000000000001");
+    char first[IO_PATH_MAX];
+    fake_disk_remove(s.disk, solo_archive_path(&s, "/archive", 1, first));
     expect_failure(&s, false);
     solo_crash(&s, false);
     s.options.archive_dir = "/elsewhere";
@@ -124,7 +125,7 @@ enum { STANDBY = 2 };
  * connected but has not reported yet. */
 static void open_unaware_leader(struct solo *s)
 {
-    solo_open_archiving_at(s, 3, 4);
+    solo_open_archiving(s, 3);
     store_a_file(s);
     solo_add_standby(s);
     solo_crash(s, false);

@@ -6,8 +6,6 @@
 #include "tsdb/series/retirement.h"
 #include "tsdb/tsdb_series.h"
 
-#define SECOND_FILE "/archive/000000010000000000000002"
-
 enum { SECOND_US = 1000000 };
 
 /* The row of time N is committed in second N * 100, at entry indexes[N]. Files 1 to 3 end with the
@@ -62,10 +60,11 @@ TEST(archive_replay, a_target_outside_the_archive_is_refused)
     struct err e;
     uint64_t indexes[8];
     make_history(&s, indexes);
-    const struct restore_target beyond[] = {{RESTORE_TO_NAME, 0, "T"},
-                                            {RESTORE_TO_TIME, UINT64_C(700) * SECOND_US, NULL},
-                                            {RESTORE_TO_XID, indexes[1] - 1, NULL},
-                                            {RESTORE_TO_LSN, indexes[7] + 2, NULL}};
+    const struct restore_target beyond[] = {
+        {RESTORE_TO_NAME, 0, "T"},
+        {RESTORE_TO_TIME, UINT64_C(700) * SECOND_US, NULL},
+        {RESTORE_TO_XID, indexes[1] - 1, NULL},
+        {RESTORE_TO_LSN, member_applied_index(s.member) + 1, NULL}};
     for (size_t i = 0; i < sizeof beyond / sizeof beyond[0]; i++) {
         EXPECT_INT(solo_restored_rows(&s, beyond[i], &e), -1);
         EXPECT_CONTAINS(e.text, "'T' is not in the archive");
@@ -83,19 +82,24 @@ TEST(archive_replay, a_corrupt_or_missing_file_is_named_unless_another_directory
     uint64_t indexes[8];
     make_history(&s, indexes);
     solo_copy_dir(&s, "/archive", "/first");
-    const char *copy = "/first/000000010000000000000002";
+    char copy[IO_PATH_MAX];
+    char second[IO_PATH_MAX];
+    char third[IO_PATH_MAX];
+    (void)solo_archive_path(&s, "/first", 2, copy);
+    (void)solo_archive_path(&s, "/archive", 2, second);
+    (void)solo_archive_path(&s, "/archive", 3, third);
     fake_disk_flip_bit(s.disk, copy, fake_disk_file_size(s.disk, copy) - 1, 0);
     const struct archive_replay_options both = {.shelf = {.dirs = {"/first"}, .dir_count = 1}};
     REQUIRE_OK(solo_restore(&s, both, &e));
     EXPECT_INT(solo_count(&s), 7);
-    fake_disk_remove(s.disk, SECOND_FILE);
+    fake_disk_remove(s.disk, second);
     EXPECT_ERR(solo_restore(&s, both, &e), ERR_INVALID);
-    EXPECT_CONTAINS(e.text, "/first/000000010000000000000002 is corrupt");
+    EXPECT_CONTAINS(e.text, copy);
+    EXPECT_CONTAINS(e.text, " is corrupt");
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
-    EXPECT_CONTAINS(e.text, "gap: file 000000010000000000000002 is missing");
+    EXPECT_CONTAINS(e.text, "gap: file 000000010000000000000002-");
     EXPECT_INT(solo_restored_rows(&s, (struct restore_target){RESTORE_TO_NAME, 0, "three"}, &e), 3);
-    REQUIRE_OK(
-        io_rename(fake_disk_io(s.disk), "/archive/000000010000000000000003", SECOND_FILE, &e));
+    REQUIRE_OK(io_rename(fake_disk_io(s.disk), third, second, &e));
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_INVALID);
     EXPECT_CONTAINS(e.text, "is a copy of 000000010000000000000003");
     solo_close(&s);
@@ -109,6 +113,8 @@ TEST(archive_replay, the_files_of_another_history_are_refused)
     struct io *io = fake_disk_io(s.disk);
     struct fake_disk_image *image = fake_disk_snapshot(s.disk);
     struct buf file = {0};
+    char second[IO_PATH_MAX];
+    (void)solo_archive_path(&s, "/archive", 2, second);
     for (int64_t history = 0; history < 2; history++) {
         solo_crash(&s, false);
         fake_disk_restore(s.disk, image);
@@ -118,8 +124,8 @@ TEST(archive_replay, the_files_of_another_history_are_refused)
         solo_run(&s, 1000);
         solo_point(&s, "q");
         solo_run(&s, 1000);
-        REQUIRE_OK(history == 0 ? io_read_file(io, SECOND_FILE, 1 << 20, &file, &e)
-                                : io_replace_file(io, "/archive", "000000010000000000000002",
+        REQUIRE_OK(history == 0 ? io_read_file(io, second, 1 << 20, &file, &e)
+                                : io_replace_file(io, "/archive", strrchr(second, '/') + 1,
                                                   buf_bytes(&file), &e));
     }
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_INVALID);
@@ -157,17 +163,19 @@ TEST(archive_replay, parts_are_compacted_as_they_were_whenever_the_backup_was_ma
     }
 }
 
-TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
+TEST(archive_replay, the_names_change_after_the_file_with_the_migration)
 {
     struct solo s;
-    struct solo_ask ask;
     struct err e;
-    solo_open_archiving(&s, 1);
-    solo_break_archive(&s); /* files of version 2 are still waiting at version 3 */
+    solo_open_archiving_at(&s, 1, CLUSTER_VERSION_2);
+    solo_break_archive(&s); /* files of version 2 are still waiting after the migration */
     EXPECT_OK(solo_write(&s, 2));
     solo_point(&s, "p");
     EXPECT_OK(solo_write(&s, 3));
-    member_finalize(s.member, solo_request(&ask));
+    solo_crash(&s, false);
+    s.options.cluster_version_max = 0;
+    s.options.upgrades_data = true;
+    solo_start(&s);
     solo_run(&s, 1000);
     EXPECT_OK(solo_write(&s, 4));
     solo_point(&s, "q");
@@ -176,11 +184,11 @@ TEST(archive_replay, the_names_change_after_the_file_with_the_finalization)
     solo_start(&s);
     solo_mend_archive(&s);
     EXPECT_UINT(archiver_status(s.member).stats.stored_number, 3);
-    EXPECT(fake_disk_has(s.disk, SECOND_FILE));
+    EXPECT(fake_disk_has(s.disk, "/archive/000000010000000000000002"));
     EXPECT(!fake_disk_has(s.disk, "/archive/000000010000000000000003"));
     EXPECT_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 4);
-    EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MAX);
-    fake_disk_remove(s.disk, SECOND_FILE);
+    EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MIN);
+    fake_disk_remove(s.disk, "/archive/000000010000000000000002");
     EXPECT_ERR(solo_restore(&s, (struct archive_replay_options){0}, &e), ERR_NOT_FOUND);
     EXPECT_CONTAINS(e.text, "although 000000010000000000000003-");
     solo_close(&s);
@@ -208,7 +216,7 @@ TEST(archive_replay, retirements_wakes_and_refusals_of_series_replay_alike)
 {
     for (unsigned round = 0; round < 2; round++) {
         struct solo s;
-        solo_open_archiving_at(&s, 2, CLUSTER_VERSION_5);
+        solo_open_archiving(&s, 2);
         EXPECT_OK(solo_set(&s, "ts.series.retire_after", "1ms"));
         EXPECT_OK(solo_set(&s, "ts.series.retire_min_count", "0"));
         EXPECT_OK(solo_set(&s, "ts.series.retire_interval", "100ms"));

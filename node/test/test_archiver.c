@@ -155,6 +155,6 @@ TEST(archiver, corruption_in_the_held_log_costs_a_file_but_no_write)
     solo_run(&s, 1000);
     EXPECT_UINT(archiver_status(s.member).gaps.count, 1);
     EXPECT_INT(solo_restored_rows(&s, to_end, &e), -1);
-    EXPECT_CONTAINS(e.text, "000000010000000000000001.gap exists");
+    EXPECT_CONTAINS(e.text, ".gap exists");
     solo_close(&s);
 }

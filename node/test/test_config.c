@@ -108,7 +108,6 @@ static const struct sample samples[] = {
     {"allow-buckets", {"s3://abc", "s3://abc/x,s3://def", "s3://def"}, false},
     {"object-credentials", {"a", "b", "c"}, false},
     {"instance-role", {"true", "false", "true"}, true},
-    {"strict-profiles", {"true", "false", "true"}, true},
     {"object-store", {"s3://abc", "s3://abc/x", "s3://def"}, false},
     {"object-cache-size", {"1MiB", "2MiB", "8GiB"}, false},
     {"peers", {"h:1", "h:1,i:2", "h:1,i:2,j:3"}, false},
@@ -160,7 +159,8 @@ static const struct sample samples[] = {
     {"notify-key-file", {"a=f", "a=g", "a=h"}, false},
     {"test-claim-seconds", {"1", "2", "3"}, true},
     {"test-log-keep", {"1", "2", "3"}, true},
-    {"test-cluster-version", {"1", "2", "1"}, true},
+    {"test-cluster-version", {"6", "7", "6"}, true},
+    {"upgrade-data", {"true", "false", "true"}, true},
     {"test-sql-memory", {"1MiB", "2MiB", "3MiB"}, false},
 };
 
@@ -493,11 +493,10 @@ TEST(config, own_hosts_are_the_http_hosts_and_the_advertised_addresses)
                       "names with commas, and use no scheme, port or wildcard");
 }
 
-TEST(config, a_variable_that_resembles_a_newer_option_is_still_ignored)
+TEST(config, the_variable_that_kubernetes_sets_for_a_service_is_no_typo)
 {
     struct fixture *f = fixture_open();
     variable(f, "TIDEMARK_HTTP_PORT=tcp://10.0.0.1:8080");
-    variable(f, "TIDEMARK_HTTP_HOST=db");
     EXPECT_OK(load(f));
     fixture_close(f);
 }
@@ -710,7 +709,6 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "allow-buckets =                   # default (none)\n"
                "object-credentials =              # default (as the variables AWS_* say)\n"
                "instance-role = false             # default\n"
-               "strict-profiles = false           # default\n"
                "listen-thanos = off               # default\n"
                "thanos-database =                 # default (none)\n"
                "thanos-labels =                   # default (none)\n"
@@ -719,6 +717,7 @@ TEST(config, prints_each_value_and_where_it_came_from)
                "drain-limit = 90s                 # file t.toml\n"
                "wal-segment-size = 16MiB          # default\n"
                "recovery-mode =                   # default (the setting ts.wal.recovery_mode)\n"
+               "upgrade-data = false              # default\n"
                "recovery-grace = 10s              # default\n"
                "disk-timeout = 5m                 # default\n"
                "config = t.toml                   # flag --config\n");

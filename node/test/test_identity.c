@@ -72,7 +72,7 @@ TEST(identity, a_hello_says_the_start_in_force_and_proves_the_one_asked_for)
     struct peer_hello h;
     identity_hello_make(&self, 0, &h);
     EXPECT_UINT(h.protocol, PEER_PROTOCOL);
-    EXPECT_UINT(h.cluster_version_min, 1);
+    EXPECT_UINT(h.cluster_version_min, 6);
     EXPECT_UINT(h.cluster_version_max, 7);
     EXPECT_UINT(h.cluster_id, CLUSTER);
     EXPECT_UINT(h.directory_id, OWN);
@@ -545,6 +545,7 @@ TEST(identity, a_program_is_refused_once_it_does_not_support_the_cluster_version
 {
     struct fixture *f = fixture_open();
     memcpy(f->hello.version, "0.1.0", 6);
+    f->hello.cluster_version_max = 1;
     EXPECT_INT(judge_at(f, 1), IDENTITY_STORE);
     EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
     EXPECT_STR(f->judged.text, "n2 runs tidemarkd 0.1.0, which does not support cluster version 2: "
@@ -565,6 +566,7 @@ TEST(identity, a_program_that_is_too_old_is_not_condemned)
     struct fixture *f = fixture_open();
     struct peer_refusal refusal;
     see(f, 9, 0x999);
+    f->hello.cluster_version_min = f->hello.cluster_version_max = 1;
     EXPECT_INT(judge_at(f, 1), IDENTITY_ROLLED_BACK);
     EXPECT_INT(judge_at(f, 2), IDENTITY_BAD);
     identity_refusal_make(&f->hello, &f->judged, &refusal);

@@ -35,7 +35,7 @@ static enum err_code create_user(struct solo *s, uint64_t by, const char *name)
 
 static void open_with_users(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 3, .cluster_version_new = 2});
+    solo_open(s, (struct solo_options){.wal_level = 3});
     solo_run(s, 1500);
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(create_user(s, 0, "root"));

@@ -20,7 +20,7 @@ static void delete_before(struct solo *s, int64_t time)
 TEST(member_autovacuum, it_removes_enough_deleted_rows_if_it_is_on_and_then_rests)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = 2});
+    solo_open(&s, (struct solo_options){.wal_level = 2});
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
     EXPECT_OK(solo_set(&s, "autovacuum_naptime", "1s"));
     solo_fill(&s, 200);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A standalone node whose clock jumps, at cluster versions 4 and 5. */
+/* A standalone node whose clock jumps. */
 #include "node/member/commit/member_clock.h"
 
 #include "node/test/solo_archive.h"
@@ -42,10 +42,10 @@ static int64_t commit_day(struct solo *s)
 }
 
 /* One row of now is in a part, and has a retention of a day. */
-static void open_at(struct solo *s, unsigned level, uint32_t version)
+static void open_at(struct solo *s, unsigned level)
 {
-    test_context("level %u, version %u", level, (unsigned)version);
-    solo_open(s, (struct solo_options){.wal_level = level, .cluster_version_new = version});
+    test_context("level %u", level);
+    solo_open(s, (struct solo_options){.wal_level = level});
     set_clock(s, NOW);
     EXPECT_OK(solo_make_table(s));
     struct buf body = {0};
@@ -62,9 +62,9 @@ static void open_at(struct solo *s, unsigned level, uint32_t version)
 
 TEST(member_clock, five_years_ahead_lose_nothing_while_running_or_at_a_start)
 {
-    for (unsigned i = 0; i < 4; i++) {
+    for (unsigned level = 2; level <= 3; level++) {
         struct solo s;
-        open_at(&s, 2 + (i % 2), 4 + (i / 2));
+        open_at(&s, level);
         set_clock(&s, NOW + (5 * YEAR));
         EXPECT_OK(solo_write(&s, NOW + 1));
         EXPECT_UINT(s.reply.result.losses.of[WRITE_LOSS_EXPIRED_ROWS].count, 0);
@@ -84,7 +84,7 @@ TEST(member_clock, z3_a_hold_of_less_than_a_week_outlasts_restarts_at_every_leve
 {
     for (unsigned level = 0; level <= 3; level++) {
         struct solo s;
-        open_at(&s, level, 5);
+        open_at(&s, level);
         set_clock(&s, NOW + (2 * DAY));
         EXPECT(is_held(&s));
         restart_at(&s, NOW + (2 * DAY));
@@ -98,38 +98,34 @@ TEST(member_clock, z3_a_hold_of_less_than_a_week_outlasts_restarts_at_every_leve
 
 TEST(member_clock, after_a_long_downtime_rows_expire_once_the_clock_is_accepted)
 {
-    for (uint32_t version = 4; version <= 5; version++) {
-        struct solo s;
-        open_at(&s, 2, version);
-        restart_at(&s, NOW + (8 * DAY));
-        EXPECT_INT(solo_count(&s), 1);
-        EXPECT_OK(accept_clock(&s));
-        restart_at(&s, NOW + (8 * DAY));
-        EXPECT(!is_held(&s));
-        EXPECT_INT(solo_count(&s), 0);
-        solo_close(&s);
-    }
+    struct solo s;
+    open_at(&s, 2);
+    restart_at(&s, NOW + (8 * DAY));
+    EXPECT_INT(solo_count(&s), 1);
+    EXPECT_OK(accept_clock(&s));
+    restart_at(&s, NOW + (8 * DAY));
+    EXPECT(!is_held(&s));
+    EXPECT_INT(solo_count(&s), 0);
+    solo_close(&s);
 }
 
 TEST(member_clock, rows_of_a_held_clock_are_not_refused_as_future_ones)
 {
-    for (uint32_t version = 4; version <= 5; version++) {
-        struct solo s;
-        open_at(&s, 2, version);
-        EXPECT_OK(solo_set(&s, "ts.future_rows.refuse", "on"));
-        set_clock(&s, NOW + YEAR);
-        EXPECT_OK(solo_write(&s, NOW + YEAR));
-        EXPECT_ERR(solo_write(&s, NOW + (2 * YEAR)), ERR_INVALID);
-        EXPECT(is_held(&s));
-        EXPECT_INT(solo_count(&s), 2);
-        solo_close(&s);
-    }
+    struct solo s;
+    open_at(&s, 2);
+    EXPECT_OK(solo_set(&s, "ts.future_rows.refuse", "on"));
+    set_clock(&s, NOW + YEAR);
+    EXPECT_OK(solo_write(&s, NOW + YEAR));
+    EXPECT_ERR(solo_write(&s, NOW + (2 * YEAR)), ERR_INVALID);
+    EXPECT(is_held(&s));
+    EXPECT_INT(solo_count(&s), 2);
+    solo_close(&s);
 }
 
 TEST(member_clock, z4_an_idle_month_is_no_downtime)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = 4});
+    solo_open(&s, (struct solo_options){.wal_level = 2});
     set_clock(&s, NOW);
     solo_fill(&s, 1);
     for (int64_t day = 1; day <= 30; day++) {
@@ -157,7 +153,7 @@ TEST(member_clock, a_future_commit_time_falls_for_good)
     for (unsigned level = 2; level <= 3; level++) {
         struct solo s;
         struct solo_ask asks[2];
-        open_at(&s, level, 5);
+        open_at(&s, level);
         accept_wrong_clock(&s);
         solo_ask_command(&s, &(struct command){.kind = COMMAND_ACCEPT_CLOCK}, &asks[0]);
         solo_ask_write(&s, NOW + 1, &asks[1]);
@@ -172,21 +168,11 @@ TEST(member_clock, a_future_commit_time_falls_for_good)
     }
 }
 
-TEST(member_clock, no_commit_time_falls_at_cluster_version_4)
-{
-    struct solo s;
-    open_at(&s, 2, 4);
-    accept_wrong_clock(&s);
-    EXPECT_ERR(accept_clock(&s), ERR_STATE);
-    EXPECT_CONTAINS(s.text, "needs cluster version 5");
-    solo_close(&s);
-}
-
 /* --- point-in-time restore --- */
 
 static void open_archiving(struct solo *s)
 {
-    solo_open_archiving_at(s, 2, 5);
+    solo_open_archiving(s, 2);
     set_clock(s, NOW);
     EXPECT_OK(solo_write(s, 2));
     solo_checkpoint(s);

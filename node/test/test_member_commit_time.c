@@ -22,7 +22,7 @@ static uint64_t time_of_last_entry(struct solo *s)
 static void restart_with_an_earlier_clock(unsigned level, bool checkpoint)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = level, .cluster_version_new = 2});
+    solo_open(&s, (struct solo_options){.wal_level = level});
     fake_disk_set_wall(s.disk, NOW_US);
     solo_fill(&s, 1);
     EXPECT_UINT(time_of_last_entry(&s), NOW_US);
@@ -49,16 +49,6 @@ TEST(member_commit_time, never_falls_across_a_restart_with_an_earlier_clock)
         restart_with_an_earlier_clock(level, false);
         restart_with_an_earlier_clock(level, true);
     }
-}
-
-TEST(member_commit_time, entries_of_cluster_version_1_have_none)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2});
-    fake_disk_set_wall(s.disk, NOW_US);
-    solo_fill(&s, 1);
-    EXPECT_UINT(time_of_last_entry(&s), 0);
-    solo_close(&s);
 }
 
 TEST(member_commit_time, a_leader_that_has_not_applied_the_upgrade_follows_the_times_in_its_log)

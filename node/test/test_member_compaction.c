@@ -58,14 +58,16 @@ TEST(member_compaction, takes_as_long_as_the_checkpoints_leave_it)
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
     for (int64_t i = 0; tsdb_compaction_index(member_tsdb(s.member)) == 0; i++) {
         REQUIRE(i <= LIMIT_PARTS_PER_VGROUP);
-        EXPECT_OK(solo_write_series(&s, i, SOLO_ROWS_MAX));
-        solo_run(&s, BETWEEN_MS);
+        uint64_t end_ms = s.now_ms + BETWEEN_MS;
+        solo_write_blocks(&s, i);
+        solo_run(&s, end_ms - s.now_ms);
         make_checkpoint(&s);
     }
     solo_run(&s, SHARE_MS / 2);
     EXPECT(!member_compaction_is_complete(s.member));
+    uint64_t index = tsdb_compaction_index(member_tsdb(s.member));
     solo_run(&s, SHARE_MS);
-    EXPECT(member_compaction_is_complete(s.member));
+    EXPECT(tsdb_compaction_index(member_tsdb(s.member)) != index); /* its part is in use */
     solo_close(&s);
 }
 

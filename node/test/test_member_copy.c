@@ -27,6 +27,7 @@ static bool stores_next_start(const char *address, bool is_linked, unsigned weak
                                .nonce = p->nonce + 1,
                                .known_counter = p->counter,
                                .known_nonce = p->nonce,
+                               .cluster_version_max = CLUSTER_VERSION_MIN,
                                .name = "n2"};
     (void)snprintf(hello.peer_address, sizeof hello.peer_address, "%s",
                    address != NULL ? address : p->peer_address);

@@ -19,7 +19,7 @@ TEST(member_current, a_node_alone_catches_up_by_itself)
 {
     for (unsigned level = 2; level <= 3; level++) {
         struct solo s;
-        solo_open(&s, (struct solo_options){.wal_level = level, .cluster_version_new = 2});
+        solo_open(&s, (struct solo_options){.wal_level = level});
         solo_run(&s, 2000);
         EXPECT(member_has_caught_up(s.member));
         EXPECT(member_has_joined_before(s.member));

@@ -212,6 +212,7 @@ TEST(member_disk_space, the_files_of_a_dropped_table_go_from_a_node_that_is_idle
 {
     struct solo s;
     open_with_room(&s, 3, 0);
+    EXPECT_OK(solo_set(&s, "ts.checkpoint.keep", "0ms"));
     EXPECT_OK(solo_set(&s, "checkpoint_completion_target", "0"));
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "10s"));
     EXPECT_OK(solo_write(&s, 1));
@@ -249,6 +250,7 @@ TEST(member_disk_space, a_disk_full_of_series_has_room_for_the_manifests_that_li
     solo_run(&s, 1500);
     EXPECT_OK(solo_make_table(&s));
     EXPECT_OK(solo_set(&s, "checkpoint_completion_target", "0"));
+    EXPECT_OK(solo_set(&s, "ts.checkpoint.keep", "0ms"));
     fake_disk_set_capacity(s.disk, fake_disk_used(s.disk) + 8 * (uint64_t)LIMIT_MIB);
     solo_run(&s, ASK_MS);
     unsigned series = 0;

@@ -52,8 +52,7 @@ static bool is_stored(struct solo *s)
 static void open_with_secret(struct solo *s, unsigned level)
 {
     struct buf body = {0};
-    solo_open(s,
-              (struct solo_options){.wal_level = level, .cluster_version_new = CLUSTER_VERSION_4});
+    solo_open(s, (struct solo_options){.wal_level = level});
     solo_run(s, 1500);
     EXPECT_OK(solo_set(s, "wal_keep_segments", "8"));
     EXPECT_OK(solo_make_table(s));
@@ -156,13 +155,4 @@ TEST(member_erasure, it_goes_on_after_a_crash_at_any_call_of_the_disk)
         }
         EXPECT(calls > 20 && calls < CRASHES_MAX);
     }
-}
-
-TEST(member_erasure, cluster_version_3_refuses_both_commands)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_3});
-    EXPECT(propose(&s, (struct vacuum_order){.erases_tags = true}) == ERR_INVALID);
-    EXPECT(propose(&s, (struct vacuum_order){.erases_copies = true}) == ERR_INVALID);
-    solo_close(&s);
 }

@@ -206,19 +206,12 @@ static void answer_cancel(struct solo *s, uint64_t peer_id, uint64_t token, bool
     solo_say(s, peer_id, &message);
 }
 
-TEST(member_forward, a_cancel_request_awaits_only_the_peers_that_know_it)
+TEST(member_forward, a_cancel_request_awaits_the_connected_peers)
 {
     static struct solo_ask asks[MEMBER_CANCELS_MAX + 1];
     struct solo s;
     open_with_peer(&s);
-    size_t sent_count = s.sent_count;
-    member_forward_cancel(s.member, 1, 2, solo_request(&asks[0]));
-    EXPECT(asks[0].answered);
-    EXPECT_UINT(s.sent_count, sent_count);
-
     solo_connect(&s, PEER + 1, "n3");
-    member_peer(s.member, PEER)->cluster_version_max = CLUSTER_VERSION_3;
-    member_peer(s.member, PEER + 1)->cluster_version_max = CLUSTER_VERSION_3;
     for (size_t i = 0; i <= MEMBER_CANCELS_MAX; i++) {
         member_forward_cancel(s.member, 1, 2, solo_request(&asks[i]));
         EXPECT(asks[i].answered == (i == MEMBER_CANCELS_MAX));

@@ -157,9 +157,14 @@ static void lose_a_write_below_the_checkpoint(struct solo *s)
     }
     solo_crash(s, false);
     damage_first(s, COMMAND_WRITE);
+    s->options.hold_apply_when_open = true; /* so that the replay can go turn by turn */
     solo_start(s);
-    for (int i = 0; i < EVER_MS && member_status(s->member).checkpoint_index == 0; i++) {
-        solo_run(s, 1);
+    s->options.hold_apply_when_open = false;
+    s->hold[LANE_APPLY] = false;
+    for (int i = 0;
+         i < EVER_MS && (member_status(s->member).checkpoint_index == 0 || solo_count(s) < ROWS);
+         i++) {
+        (void)solo_turn(s);
     }
     EXPECT_INT(solo_count(s), ROWS);
     EXPECT(member_status(s->member).checkpoint_index > 0);

@@ -15,9 +15,7 @@ enum { SERIES = 2000 };
 
 static void open_filled(struct solo *s, unsigned level)
 {
-    solo_open(s, (struct solo_options){.wal_level = level,
-                                       .segment_size = LIMIT_MIB,
-                                       .cluster_version_new = CLUSTER_VERSION_5});
+    solo_open(s, (struct solo_options){.wal_level = level, .segment_size = LIMIT_MIB});
     solo_run(s, 1500);
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_make_table_in(s, "empty"));

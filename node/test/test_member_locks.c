@@ -37,8 +37,7 @@ static uint64_t try_lock(struct solo *s, uint32_t session)
 
 static void open_at_level(struct solo *s, unsigned level)
 {
-    solo_open(s,
-              (struct solo_options){.wal_level = level, .cluster_version_new = CLUSTER_VERSION_3});
+    solo_open(s, (struct solo_options){.wal_level = level});
     solo_run(s, 1000);
 }
 
@@ -55,17 +54,6 @@ static enum err_code create_database(struct solo *s, const char *name, uint64_t 
     buf_deinit(&body);
     REQUIRE(ask.answered);
     return ask.reply.code;
-}
-
-TEST(member_locks, below_cluster_version_3_no_lease_is_proposed)
-{
-    struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1, .cluster_version_new = CLUSTER_VERSION_2});
-    solo_run(&s, 1000);
-    uint64_t index = member_applied_index(s.member);
-    EXPECT_UINT(try_lock(&s, 1), 0);
-    EXPECT_UINT(member_applied_index(s.member), index);
-    solo_close(&s);
 }
 
 TEST(member_locks, at_every_level_a_restart_replays_the_same_refusals_and_ends_the_lease)

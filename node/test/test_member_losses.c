@@ -17,7 +17,7 @@ static uint64_t expired_rows(const struct solo *s)
 TEST(member_losses, writes_count_by_their_commit_time_and_a_replay_does_not_count)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 1, .cluster_version_new = CLUSTER_VERSION_2});
+    solo_open(&s, (struct solo_options){.wal_level = 1});
     fake_disk_set_wall(s.disk, (int64_t)NOW_MS * 1000);
     EXPECT_OK(solo_make_table(&s));
     struct buf body = {0};

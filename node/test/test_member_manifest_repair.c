@@ -30,8 +30,7 @@ static uint64_t open_without_checkpoint(struct solo *s, bool series_file, struct
 {
     char name[TSDB_NAME_SIZE];
     char path[IO_PATH_MAX];
-    solo_open(s, (struct solo_options){.wal_level = 3,
-                                       .cluster_version_new = series_file ? CLUSTER_VERSION_2 : 0});
+    solo_open(s, (struct solo_options){.wal_level = 3});
     solo_run(s, 1500);
     EXPECT_OK(series_file ? solo_set(s, "ts.series.per_file", "2") : ERR_OK);
     EXPECT_OK(solo_make_table(s));

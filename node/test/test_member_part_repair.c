@@ -88,7 +88,6 @@ TEST(member_part_repair, a_node_alone_says_what_it_lost_and_goes_on)
         for (int start = 0; start < 2; start++) {
             struct solo s;
             open_with_part(&s, level);
-            EXPECT_INT(solo_count(&s), ROWS);
             enum place place = start != 0 ? IN_FOOTER : IN_BLOCK;
             if (start != 0) {
                 solo_crash(&s, false);

@@ -15,6 +15,7 @@ static struct peer_hello hello_of(const struct solo *s, uint64_t id)
                                .directory_id = id,
                                .start_counter = 1,
                                .nonce = 5,
+                               .cluster_version_max = CLUSTER_VERSION_MIN,
                                .cluster_id = member_status(s->member).cluster_id,
                                .name = "n2",
                                .peer_address = "b:1"};

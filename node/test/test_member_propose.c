@@ -33,6 +33,8 @@ TEST(member_propose, a_new_leader_refuses_nothing_by_a_state_that_is_behind)
     struct solo_ask ask = {.answered = false};
     solo_open(&s, (struct solo_options){.wal_level = 3});
     solo_run(&s, 1500);
+    EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
+    solo_run(&s, 1000);
     EXPECT_OK(solo_make_table(&s));
     solo_crash(&s, true);
     s.options.hold_apply_when_open = true;

@@ -25,9 +25,7 @@ static void take_space(struct solo *s, uint64_t left)
 
 static void open_full(struct solo *s, uint64_t left)
 {
-    solo_open(s, (struct solo_options){.wal_level = 3,
-                                       .cluster_version_new = CLUSTER_VERSION_5,
-                                       .segment_size = 4 * (uint64_t)LIMIT_MIB});
+    solo_open(s, (struct solo_options){.wal_level = 3, .segment_size = 4 * (uint64_t)LIMIT_MIB});
     solo_run(s, 1500);
     solo_fill(s, 1);
     take_space(s, left);

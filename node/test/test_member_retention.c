@@ -30,6 +30,7 @@ static void open_aged(struct solo *s)
     solo_open(s, (struct solo_options){.wal_level = 2});
     set_clock(s, NOW_MS);
     EXPECT_OK(solo_make_table(s));
+    EXPECT_OK(solo_set(s, "ts.checkpoint.keep", "0ms"));
     EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "10s"));
     for (int64_t age_ms = 0; age_ms < 20000; age_ms += 1000) {
         EXPECT_OK(solo_write(s, NOW_MS - age_ms));
@@ -59,7 +60,7 @@ TEST(member_retention, rows_expire_by_the_clock_and_an_idle_node_is_silent_then)
     EXPECT_INT(solo_count(&s), 0);
     solo_run(&s, 2 * INTERVAL_MS);
     before = member_status(s.member).applied_index;
-    set_clock(&s, NOW_MS * INT64_C(10));
+    set_clock(&s, NOW_MS + 2 * RETENTION_MS);
     solo_run(&s, 10 * INTERVAL_MS);
     EXPECT_UINT(member_status(s.member).applied_index, before); /* nothing is left to expire */
     solo_close(&s);

@@ -50,7 +50,7 @@ static struct rollup_status status_of(struct solo *s)
 TEST(member_rollups, a_view_is_filled_and_refreshed_without_a_schedule_and_then_left_alone)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_3});
+    solo_open(&s, (struct solo_options){.wal_level = 2});
     fake_disk_set_wall(s.disk, (int64_t)NOW_MS * 1000);
     EXPECT_OK(solo_make_table(&s));
     EXPECT_OK(solo_write(&s, 5));

@@ -44,7 +44,6 @@ static bool find_slot(void *context, const struct wal_view *view)
 /* A bit of an entry that stands in the log's only segment. */
 static void flip_entry(struct solo *s, const char *dir, uint64_t index)
 {
-    enum { SEGMENT_SIZE = 64 * KIB };
     struct place p = {.index = index};
     struct wal_visitor visitor = {.slot = find_slot, .context = &p};
     struct wal_report report;
@@ -61,7 +60,7 @@ static void flip_entry(struct solo *s, const char *dir, uint64_t index)
         }
     }
     mem_free(names);
-    fake_disk_flip_bit(s->disk, path, p.lsn % SEGMENT_SIZE + 110, 3);
+    fake_disk_flip_bit(s->disk, path, p.lsn % fake_disk_file_size(s->disk, path) + 110, 3);
 }
 
 static size_t holes(struct solo *s, enum storage_log log)
@@ -100,7 +99,7 @@ TEST(member_scrub, a_rate_without_a_period_reads_logs_and_parts_again_and_again)
 
 static void open_with_part(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 3, .cluster_version_new = CLUSTER_VERSION_5});
+    solo_open(s, (struct solo_options){.wal_level = 3});
     solo_run(s, 1500);
     solo_fill(s, ROWS);
     EXPECT_OK(solo_propose(s, COMMAND_CHECKPOINT, (struct bytes){0}));
@@ -281,13 +280,16 @@ TEST(member_scrub, a_slot_that_only_a_standby_may_have_ends_in_a_checkpoint_too)
 TEST(member_scrub, a_checkpoint_in_place_of_a_lost_entry_does_not_take_its_time)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 3, .cache_size = 1, .checkpoint_step = 1});
+    solo_open(&s, (struct solo_options){.wal_level = 3,
+                                        .segment_size = 4 * (uint64_t)LIMIT_MIB,
+                                        .cache_size = 1,
+                                        .checkpoint_step = 1});
     solo_run(&s, 1500);
     EXPECT_OK(solo_set(&s, "ts.scrub.rate", "8MiB"));
     EXPECT_OK(solo_set(&s, "ts.wal.checkpoint_interval", "1h"));
     EXPECT_OK(solo_set(&s, "checkpoint_completion_target", "1"));
     EXPECT_OK(solo_make_table(&s));
-    EXPECT_OK(solo_write_series(&s, 0, SOLO_ROWS_MAX)); /* in several steps */
+    solo_write_blocks(&s, 0); /* in several steps */
     EXPECT_OK(solo_propose(&s, COMMAND_CHECKPOINT, (struct bytes){0}));
     EXPECT_OK(solo_write_series(&s, 1, SOLO_ROWS_MAX));
     uint64_t index = member_status(s.member).applied_index;

@@ -10,7 +10,7 @@
 
 static void open_with_series(struct solo *s, size_t count)
 {
-    solo_open(s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_2});
+    solo_open(s, (struct solo_options){.wal_level = 2});
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_write_series(s, 1, count));
 }
@@ -56,7 +56,7 @@ TEST(member_series, near_the_limit_the_removal_does_not_wait_for_the_interval)
 TEST(member_series, senders_repeat_for_a_minute_and_again_after_series_have_left)
 {
     struct solo s;
-    solo_open(&s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_5});
+    solo_open(&s, (struct solo_options){.wal_level = 2});
     EXPECT_OK(solo_make_table(&s));
     EXPECT_OK(solo_set(&s, "ts.series.max_count", "20"));
     EXPECT(!member_series_may_find_room(s.member)); /* so few series never retire */
@@ -125,7 +125,7 @@ TEST(member_series, a_corrupt_summary_keeps_no_younger_series)
 
 static void open_retiring(struct solo *s)
 {
-    solo_open(s, (struct solo_options){.wal_level = 2, .cluster_version_new = CLUSTER_VERSION_5});
+    solo_open(s, (struct solo_options){.wal_level = 2});
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_set(s, "ts.wal.checkpoint_interval", "1h"));
     EXPECT_OK(solo_set(s, "ts.series.retire_min_count", "1"));

@@ -37,7 +37,7 @@ static bool is_synced(struct solo *s, enum member_commit commit)
 
 static void open_at(struct solo *s, unsigned level)
 {
-    solo_open(s, (struct solo_options){.wal_level = level, .cluster_version_new = 2});
+    solo_open(s, (struct solo_options){.wal_level = level});
     solo_run(s, 1500);
     EXPECT_OK(solo_make_table(s));
 }

@@ -47,8 +47,7 @@ static void ask_large(struct solo *s, struct solo_ask *ask)
 
 static void open_node(struct solo *s, unsigned level)
 {
-    solo_open(s, (struct solo_options){
-                     .wal_level = level, .cluster_version_new = 2, .segment_size = SEGMENT_SIZE});
+    solo_open(s, (struct solo_options){.wal_level = level, .segment_size = SEGMENT_SIZE});
     solo_run(s, 1500);
     EXPECT_OK(solo_make_table(s));
 }

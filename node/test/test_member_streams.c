@@ -8,8 +8,7 @@
 
 static void open_logical(struct solo *s, unsigned wal_level)
 {
-    solo_open(
-        s, (struct solo_options){.wal_level = wal_level, .cluster_version_new = CLUSTER_VERSION_2});
+    solo_open(s, (struct solo_options){.wal_level = wal_level});
     solo_run(s, 1500);
     EXPECT_OK(solo_set(s, "wal_level", "logical"));
 }

@@ -21,7 +21,7 @@ TEST(member_succession, the_node_itself_refuses_a_needless_or_malformed_request)
 {
     struct solo s;
     struct err e;
-    solo_open(&s, (struct solo_options){.wal_level = 3, .cluster_version_new = CLUSTER_VERSION_6});
+    solo_open(&s, (struct solo_options){.wal_level = 3});
     solo_run(&s, 1500);
     uint64_t id = member_status(s.member).directory_id;
     Tidemark__V1__RecoverRequest request = TIDEMARK__V1__RECOVER_REQUEST__INIT;

@@ -29,18 +29,18 @@ static enum err_code finalize(struct solo *s, struct solo_ask *ask)
     return ask->reply.code;
 }
 
-static void open_at_version_1(struct solo *s, unsigned level)
+static void open_at_lowest(struct solo *s, unsigned level)
 {
     solo_open(s, (struct solo_options){.wal_level = level});
     solo_run(s, SETTLE_MS);
     EXPECT_OK(solo_make_table(s));
     EXPECT_OK(solo_write(s, 1));
-    EXPECT_UINT(member_status(s->member).cluster_version, 1);
+    EXPECT_UINT(member_status(s->member).cluster_version, CLUSTER_VERSION_MIN);
 }
 
 static bool note_raise(void *context, const struct wal_view *view)
 {
-    *(bool *)context |= cluster_version_of_entry(view->payload) != 0;
+    *(bool *)context |= cluster_version_of_entry(view->payload) == CLUSTER_VERSION_MAX;
     return true;
 }
 
@@ -60,7 +60,7 @@ TEST(member_upgrade, a_new_node_never_serves_at_version_1)
         struct solo s;
         test_context("level %u", level);
         solo_open(&s, (struct solo_options){.wal_level = level,
-                                            .cluster_version_new = 2,
+                                            .cluster_version_new = CLUSTER_VERSION_MAX,
                                             .hold_apply_when_open = true});
         solo_run(&s, SETTLE_MS);
         EXPECT(!member_status(s.member).healthy);
@@ -68,24 +68,88 @@ TEST(member_upgrade, a_new_node_never_serves_at_version_1)
         s.hold[LANE_APPLY] = false;
         solo_run(&s, SETTLE_MS);
         EXPECT(member_status(s.member).healthy);
-        EXPECT_UINT(member_status(s.member).cluster_version, 2);
+        EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MAX);
         solo_close(&s);
+    }
+}
+
+/* The directory of a killed node of release 0.5.0, with one row. */
+static void leave_old_directory(struct solo *s, unsigned level)
+{
+    solo_open(s,
+              (struct solo_options){.wal_level = level, .cluster_version_max = CLUSTER_VERSION_5});
+    solo_fill(s, 1);
+    solo_run(s, SETTLE_MS);
+    solo_crash(s, false);
+    s->options.cluster_version_max = 0;
+}
+
+TEST(member_upgrade, old_data_opens_only_with_consent_and_serves_only_after_the_raise)
+{
+    for (unsigned level = WAL_LEVEL_SYNC; level <= WAL_LEVEL_BYRL; level++) {
+        struct solo s;
+        struct solo_ask ask;
+        struct err e;
+        test_context("level %u", level);
+        leave_old_directory(&s, level);
+        REQUIRE(!solo_try_start(&s, &e));
+        EXPECT_CONTAINS(e.text, "--upgrade-data");
+        s.options.upgrades_data = true;
+        s.options.hold_apply_when_open = true;
+        solo_start(&s);
+        s.hold[LANE_APPLY] = false;
+        for (int i = 0; i < CALLS_MAX && !member_status(s.member).healthy; i++) {
+            member_read(s.member, true, 0, solo_request(&ask));
+            EXPECT(ask.answered && ask.reply.code == ERR_UNAVAILABLE);
+            EXPECT(!member_may_propose(s.member));
+            s.now_ms += solo_turn(&s) ? 0 : 100;
+        }
+        EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MIN);
+        EXPECT_INT(solo_count(&s), 1);
+        solo_close(&s);
+    }
+}
+
+TEST(member_upgrade, a_migration_survives_a_power_failure_at_every_disk_call)
+{
+    for (unsigned level = WAL_LEVEL_SYNC; level <= WAL_LEVEL_BYRL; level++) {
+        bool done = false;
+        for (uint64_t calls = 0; calls < CALLS_MAX && !done; calls++) {
+            struct solo s;
+            test_context("level %u, %u calls", level, (unsigned)calls);
+            leave_old_directory(&s, level);
+            s.options.upgrades_data = true;
+            s.options.hold_apply_when_open = true;
+            solo_start(&s);
+            fake_disk_stop_after(s.disk, calls);
+            s.hold[LANE_APPLY] = false;
+            solo_run(&s, SETTLE_MS);
+            done = !s.stopped && member_status(s.member).healthy;
+            solo_crash(&s, true);
+            s.options.hold_apply_when_open = false;
+            solo_start(&s);
+            solo_run(&s, SETTLE_MS);
+            EXPECT_UINT(storage_cluster_version(s.storage), CLUSTER_VERSION_MIN);
+            EXPECT_INT(solo_count(&s), 1);
+            solo_close(&s);
+        }
+        EXPECT(done);
     }
 }
 
 TEST(member_upgrade, a_node_that_switches_to_raft_keeps_its_version)
 {
     struct solo s;
-    open_at_version_1(&s, WAL_LEVEL_FLUSH);
+    open_at_lowest(&s, WAL_LEVEL_FLUSH);
     solo_crash(&s, false);
-    s.options.cluster_version_new = 2;
+    s.options.cluster_version_new = CLUSTER_VERSION_MAX;
     solo_start(&s);
     EXPECT_OK(solo_set(&s, "ts.wal.wal_level", "3"));
     solo_crash(&s, false);
     solo_start(&s);
     solo_run(&s, SETTLE_MS);
     EXPECT_INT(member_state(s.member), MEMBER_RUNNING);
-    EXPECT_UINT(storage_cluster_version(s.storage), 1);
+    EXPECT_UINT(storage_cluster_version(s.storage), CLUSTER_VERSION_MIN);
     solo_close(&s);
 }
 
@@ -95,7 +159,7 @@ static bool crash_in_finalization(unsigned level, uint64_t calls)
     struct solo s;
     struct solo_ask ask = {.request = {.done = on_answer}};
     test_context("level %u, %u calls", level, (unsigned)calls);
-    open_at_version_1(&s, level);
+    open_at_lowest(&s, level);
     fake_disk_stop_after(s.disk, calls);
     member_finalize(s.member, &ask.request);
     solo_run(&s, 0);
@@ -199,14 +263,14 @@ TEST(member_upgrade, finalize_names_a_member_that_is_old_or_unreachable)
 {
     struct solo s;
     struct solo_ask ask;
-    open_at_version_1(&s, WAL_LEVEL_BYRL);
+    open_at_lowest(&s, WAL_LEVEL_BYRL);
     solo_add_standby(&s);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
     EXPECT_CONTAINS(ask.text, "cannot raise the cluster version to 7: n2 runs tidemarkd");
     member_peer_down(s.member, 2);
     EXPECT_ERR(finalize(&s, &ask), ERR_STATE);
     EXPECT_CONTAINS(ask.text, "n2 is unreachable");
-    EXPECT_UINT(storage_cluster_version(s.storage), 1);
+    EXPECT_UINT(storage_cluster_version(s.storage), CLUSTER_VERSION_MIN);
     solo_close(&s);
 }
 
@@ -214,7 +278,7 @@ TEST(member_upgrade, the_link_to_an_old_node_that_is_no_member_is_closed)
 {
     struct solo s;
     struct solo_ask ask;
-    open_at_version_1(&s, WAL_LEVEL_BYRL);
+    open_at_lowest(&s, WAL_LEVEL_BYRL);
     solo_connect(&s, 7, "n7");
     solo_run(&s, SETTLE_MS);
     EXPECT_UINT(s.disconnects, 0);
@@ -230,9 +294,9 @@ TEST(member_upgrade, the_link_to_an_old_node_that_is_no_member_is_closed)
 /* An old program logs the entry without understanding it, and so without the mark. */
 TEST(member_upgrade, an_entry_that_an_old_program_logged_marks_the_directory_when_applied)
 {
-    static const uint8_t raise[] = {COMMAND_CLUSTER_VERSION, 0, 0, 0, 2, 0x08, 2};
+    static const uint8_t raise[] = {COMMAND_CLUSTER_VERSION, 0, 0, 0, 2, 0x08, CLUSTER_VERSION_MAX};
     struct solo s;
-    open_at_version_1(&s, WAL_LEVEL_SYNC);
+    open_at_lowest(&s, WAL_LEVEL_SYNC);
     struct wal *log = storage_wal(s.storage, STORAGE_LOCAL);
     struct wal_entry entry = {.index = wal_index_last(log) + 1,
                               .term = 1,
@@ -242,8 +306,8 @@ TEST(member_upgrade, an_entry_that_an_old_program_logged_marks_the_directory_whe
     REQUIRE_OK(wal_sync(log, NULL));
     solo_crash(&s, false);
     solo_start(&s);
-    EXPECT_UINT(member_status(s.member).cluster_version, 2);
-    EXPECT_UINT(storage_cluster_version(s.storage), 2);
+    EXPECT_UINT(member_status(s.member).cluster_version, CLUSTER_VERSION_MAX);
+    EXPECT_UINT(storage_cluster_version(s.storage), CLUSTER_VERSION_MAX);
     solo_close(&s);
 }
 
@@ -254,7 +318,7 @@ TEST(member_upgrade, salvage_refuses_a_directory_of_a_later_version)
     struct buf report = {0};
     struct err e;
     bool made = true;
-    open_at_version_1(&s, WAL_LEVEL_SYNC);
+    open_at_lowest(&s, WAL_LEVEL_SYNC);
     REQUIRE_OK(storage_require_version(s.storage, CLUSTER_VERSION_MAX + 1, NULL));
     solo_crash(&s, false);
     struct salvage_options options = {.io = fake_disk_io(s.disk),

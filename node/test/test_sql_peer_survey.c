@@ -43,11 +43,6 @@ TEST(sql_peer_survey, a_member_that_cannot_answer_is_named_with_the_reason)
     EXPECT_CONTAINS((const char *)text.data, ";n2:it is not connected");
 
     solo_connect(&s, PEER, "n2");
-    member_peer(s.member, PEER)->cluster_version_max = CLUSTER_VERSION_3;
-    survey(&s, &text);
-    EXPECT_CONTAINS((const char *)text.data, ";n2:it runs a release before 0.4.0");
-
-    member_peer(s.member, PEER)->cluster_version_max = CLUSTER_VERSION_4;
     survey(&s, &text);
     EXPECT_UINT(text.size, 0);
     solo_run(&s, 200);

@@ -355,6 +355,7 @@ TEST(storage, a_node_without_raft_is_named_by_its_address)
     EXPECT_OK(storage_put_control(s, &c, NULL));
     EXPECT_OK(storage_close(s, false, NULL));
     options.name = "n2";
+    options.upgrades_data = true;
     expect_named(&options, "n2");
     fake_disk_destroy(d);
 }

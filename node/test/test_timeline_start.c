@@ -24,10 +24,10 @@ static void write_and_archive(struct solo *s, int64_t time, const char *point)
 }
 
 /* The node is a restored one with the rows 1 and 2. Its origin has also the row 3. */
-static void open_restored(struct solo *s, uint32_t version)
+static void open_restored(struct solo *s)
 {
     struct err e;
-    solo_open_archiving_at(s, 2, version);
+    solo_open_archiving(s, 2);
     EXPECT_OK(solo_write(s, 2));
     const struct restore_target second = {RESTORE_TO_LSN, s->reply.index, "T"};
     write_and_archive(s, 3, "three");
@@ -38,7 +38,7 @@ TEST(timeline_start, a_restore_follows_a_chain_with_the_rows_from_before_the_arc
 {
     struct solo s;
     struct err e;
-    open_restored(&s, 3);
+    open_restored(&s);
     EXPECT_OK(solo_write_rows(&s, 10, 10));
     solo_checkpoint(&s);
     solo_crash(&s, true);
@@ -70,7 +70,7 @@ TEST(timeline_start, a_restore_needs_the_old_timeline_up_to_the_origin_of_the_ne
     struct err e;
     char path[IO_PATH_MAX];
     char name[ARCHIVE_NAME_SIZE];
-    open_restored(&s, 3);
+    open_restored(&s);
     write_and_archive(&s, 4, "four");
     const struct archive_header first = {.timeline = 1,
                                          .cluster_id = archiver_status(s.member).origin.cluster_id,
@@ -91,7 +91,7 @@ TEST(timeline_start, a_node_that_has_released_its_first_entries_is_not_followed)
         struct solo s;
         struct err e;
         test_context("%s", settings[i][0]);
-        open_restored(&s, 3);
+        open_restored(&s);
         EXPECT(archiver_status(s.member).held_index != 0);
         EXPECT_OK(solo_set(&s, settings[i][0], settings[i][1]));
         static const uint8_t refused[16 * LIMIT_KIB];
@@ -109,25 +109,21 @@ TEST(timeline_start, a_node_that_has_released_its_first_entries_is_not_followed)
 
 TEST(timeline_start, two_restores_of_one_backup_share_no_file_name)
 {
-    for (uint32_t version = 2; version <= 3; version++) {
-        struct solo s;
-        struct err e;
-        char names[2][ARCHIVE_NAME_SIZE];
-        solo_open_archiving_at(&s, 2, version);
-        write_and_archive(&s, 2, "two");
-        s.options.archive_dir = "/shared"; /* no restore sees it, so both take timeline 2 */
-        for (size_t i = 0; i < 2; i++) {
-            REQUIRE_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 2);
-            write_and_archive(&s, 3, "three");
-            const struct archive_status status = archiver_status(s.member);
-            const struct archive_header h =
-                archive_state_header(&status, status.stats.stored_number);
-            EXPECT_UINT(h.timeline, 2);
-            EXPECT_UINT(strlen(archive_name(&h, names[i])), version == 2 ? 24 : 41);
-            EXPECT_UINT(status.stats.failed_count, 0);
-            EXPECT_UINT(member_status(s.member).cluster_version, version);
-        }
-        EXPECT(strcmp(names[0], names[1]) != 0);
-        solo_close(&s);
+    struct solo s;
+    struct err e;
+    char names[2][ARCHIVE_NAME_SIZE];
+    solo_open_archiving(&s, 2);
+    write_and_archive(&s, 2, "two");
+    s.options.archive_dir = "/shared"; /* no restore sees it, so both take timeline 2 */
+    for (size_t i = 0; i < 2; i++) {
+        REQUIRE_INT(solo_restored_rows(&s, (struct restore_target){0}, &e), 2);
+        write_and_archive(&s, 3, "three");
+        const struct archive_status status = archiver_status(s.member);
+        const struct archive_header h = archive_state_header(&status, status.stats.stored_number);
+        EXPECT_UINT(h.timeline, 2);
+        EXPECT_UINT(strlen(archive_name(&h, names[i])), 41);
+        EXPECT_UINT(status.stats.failed_count, 0);
     }
+    EXPECT(strcmp(names[0], names[1]) != 0);
+    solo_close(&s);
 }

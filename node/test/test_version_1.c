@@ -146,10 +146,10 @@ TEST(version_1, hard_state_and_the_control_file_are_encoded_to_the_same_bytes)
     mem_free(hard);
 }
 
-TEST(version_1, a_node_starts_on_the_directory_and_stays_at_version_1)
+TEST(version_1, a_node_starts_on_the_directory_and_migrates_it)
 {
     struct solo s = {
-        .options = {.cluster_version_new = 2}, .now_ms = 1000, .disk = fake_disk_create(1)};
+        .options = {.upgrades_data = true}, .now_ms = 1000, .disk = fake_disk_create(1)};
     struct io *io = fake_disk_io(s.disk);
     copy_files(GOLDEN, io, "/data");
     copy_files(GOLDEN "/raft", io, "/data/raft");
@@ -160,8 +160,8 @@ TEST(version_1, a_node_starts_on_the_directory_and_stays_at_version_1)
     struct member_status status = member_status(s.member);
     EXPECT(status.healthy);
     EXPECT(status.applied_index > LAST_INDEX);
-    EXPECT_UINT(status.cluster_version, 1);
-    EXPECT_UINT(storage_cluster_version(s.storage), 1);
+    EXPECT_UINT(status.cluster_version, CLUSTER_VERSION_MIN);
+    EXPECT_UINT(storage_cluster_version(s.storage), CLUSTER_VERSION_MIN);
     EXPECT_UINT(storage_report(s.storage, STORAGE_LOCAL)->loss_found, false);
     EXPECT_UINT(tsdb_storage(member_tsdb(s.member)).parts, CHECKPOINT_FILES - 1);
     solo_close(&s);

@@ -23,14 +23,14 @@ enum { CASE_CLAIM_MS = 2000, CASE_LISTING_MS = 5000, CASE_LIMIT_MS = 30000, CASE
 static inline void case_start(struct tiered *t)
 {
     solo_start(&t->solo);
-    RUN_UNTIL(t, member_may_propose(t->solo.member) && t->solo.member->upgrade.version == 3);
+    RUN_UNTIL(t, member_may_propose(t->solo.member));
 }
 
 /* An empty table, short periods, and tiering on. */
 static inline void case_open(struct tiered *t, unsigned wal_level)
 {
     *t = (struct tiered){0};
-    solo_open(&t->solo, (struct solo_options){.wal_level = wal_level, .cluster_version_new = 3});
+    solo_open(&t->solo, (struct solo_options){.wal_level = wal_level});
     solo_run(&t->solo, 1500);
     solo_crash(&t->solo, false);
     fake_disk_set_wall(t->solo.disk, INT64_C(1700000000) * 1000 * 1000);
@@ -52,6 +52,7 @@ static inline void case_open(struct tiered *t, unsigned wal_level)
                                                         .is_thorough = true};
     case_start(t);
     EXPECT_OK(solo_set(&t->solo, "checkpoint_completion_target", "0"));
+    EXPECT_OK(solo_set(&t->solo, "ts.checkpoint.keep", "0ms"));
     EXPECT_OK(solo_set(&t->solo, "ts.tier.cold_after", "1h"));
     EXPECT_OK(solo_make_table(&t->solo));
 }

@@ -62,7 +62,7 @@ TEST(value_type, the_table_has_exactly_the_types_of_the_proto_file)
         test_context("%s", value_type_name(type));
         EXPECT(protobuf_c_enum_descriptor_get_value(api, (int)type) != NULL);
         EXPECT(value_kind(type) != VALUE_KIND_NONE);
-        EXPECT(value_types[type].cluster_version >= CLUSTER_VERSION_MIN);
+        EXPECT(value_types[type].cluster_version >= CLUSTER_VERSION_1);
         EXPECT(value_types[type].cluster_version <= CLUSTER_VERSION_MAX);
     }
 }

@@ -119,21 +119,12 @@ static void choose_default(const struct catalog *c, const struct database *d,
 
 /* --- changes --- */
 
-static enum err_code check_retention(const struct catalog *c, uint64_t retention_ms, struct err *e)
-{
-    if (catalog_cluster_version(c) < CLUSTER_VERSION_2) {
-        return cluster_version_refuse(e, ERR_INVALID, CLUSTER_VERSION_2, "a database's retention");
-    }
-    return table_check_retention(retention_ms, e);
-}
-
 /* Plans the creation of a database. 'name' goes into the command as it is, and must be valid. */
 static enum err_code create_database(const struct catalog *c, const char *name,
                                      const struct influx_query *q, struct influx_plan *plan,
                                      struct err *e)
 {
-    uint32_t version = catalog_cluster_version(c);
-    enum err_code code = q->duration_ms > 0 ? check_retention(c, q->duration_ms, e) : ERR_OK;
+    enum err_code code = q->duration_ms > 0 ? table_check_retention(q->duration_ms, e) : ERR_OK;
     if (code == ERR_OK && catalog_database_count(c) >= LIMIT_DATABASES_MAX) {
         code = err_set(e, ERR_RANGE, "at most %d databases are allowed", LIMIT_DATABASES_MAX);
     }
@@ -143,10 +134,8 @@ static enum err_code create_database(const struct catalog *c, const char *name,
     struct buf body = {0};
     wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_DATABASE, name);
     wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_IF_NOT_EXISTS, 1);
-    if (version >= CLUSTER_VERSION_2) {
-        wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
-        wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_POLICY, q->policy);
-    }
+    wire_put_uint(&body, PB_CREATE_DATABASE_REQUEST_RETENTION_MS, q->duration_ms);
+    wire_put_str(&body, PB_CREATE_DATABASE_REQUEST_POLICY, q->policy);
     add_command(plan, COMMAND_CREATE_DATABASE, &body);
     return ERR_OK;
 }
@@ -222,23 +211,12 @@ static enum err_code link_policy(const struct catalog *c, const struct influx_qu
     return code;
 }
 
-/* Sets *out to the database whose retention is the policy's, or to NULL if there is none. */
-static enum err_code find_policy(const struct catalog *c, const struct database *d,
-                                 const struct influx_query *q, const struct database **out,
-                                 struct err *e)
+/* Returns the database whose retention is the policy's, or NULL if there is none. */
+static const struct database *find_policy(const struct catalog *c, const struct database *d,
+                                          const struct influx_query *q)
 {
-    *out = policy_find_linked(c, link_of(q));
-    if (*out != NULL && q->is_default && catalog_cluster_version(c) < CLUSTER_VERSION_6) {
-        return err_set(
-            e, ERR_UNSUPPORTED,
-            "the policy cannot become the default, because its rows are in the database "
-            "\"%s\": name that database in writes and queries, or run 'tidemark upgrade finalize'",
-            (*out)->name);
-    }
-    if (*out == NULL && strcmp(q->policy, database_policy(d)) == 0) {
-        *out = d;
-    }
-    return ERR_OK;
+    const struct database *linked = policy_find_linked(c, link_of(q));
+    return linked == NULL && strcmp(q->policy, database_policy(d)) == 0 ? d : linked;
 }
 
 /* Gives one of the two policies a linked database, and plans nothing if it fails. If 'd' holds the
@@ -277,7 +255,7 @@ static void rename_default(const struct catalog *c, const struct database *d,
     if (policy_resolve(c, d, bytes_str(q->policy)) == d) {
         /* The policy was the default before, so the stored rows may be its own. */
         change_setting(plan, d, POLICY_SHARED_SETTING, NULL);
-    } else if (has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+    } else if (has_tables(c, d)) {
         struct buf body = {0};
         influx_sharing_put(c, d, plan->now_ns, &body);
         add_command(plan, COMMAND_DATABASE_SETTING, &body);
@@ -302,14 +280,14 @@ static enum err_code replace_default(const struct catalog *c, const struct datab
                                      const struct influx_query *q, struct influx_plan *plan,
                                      struct err *e)
 {
-    if (check_retention(c, q->duration_ms, e) != ERR_OK) {
+    if (table_check_retention(q->duration_ms, e) != ERR_OK) {
         return e->code;
     }
     /* SQL clients, views and rules that read the tables of the default must get the new rows. */
     bool is_in_use = policy_default(c, d) == d && has_tables(c, d);
-    if (policy_is_separating(d) && !is_in_use && catalog_cluster_version(c) >= CLUSTER_VERSION_6) {
+    if (policy_is_separating(d) && !is_in_use) {
         enum err_code code = separate_default(c, d, q, plan, e);
-        /* Release 0.5.0 also accepts a default policy that cannot get a database. */
+        /* A default policy that cannot get a database shares the tables instead. */
         if (code == ERR_OK || policy_default(c, d) != d) {
             return code;
         }
@@ -322,10 +300,7 @@ static enum err_code create_policy(const struct catalog *c, const struct databas
                                    const struct influx_query *q, struct influx_plan *plan,
                                    struct err *e)
 {
-    const struct database *holder = NULL;
-    if (find_policy(c, d, q, &holder, e) != ERR_OK) {
-        return e->code;
-    }
+    const struct database *holder = find_policy(c, d, q);
     if (holder != NULL && q->duration_ms != holder->retention_ms) {
         return err_set(e, ERR_EXISTS,
                        "retention policy already exists: use ALTER RETENTION POLICY");
@@ -419,10 +394,7 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
                                   const struct influx_query *q, struct influx_plan *plan,
                                   struct err *e)
 {
-    const struct database *d = NULL;
-    if (find_policy(c, parent, q, &d, e) != ERR_OK) {
-        return e->code;
-    }
+    const struct database *d = find_policy(c, parent, q);
     if (d == NULL) {
         return err_set(e, ERR_NOT_FOUND,
                        "retention policy not found: %.100s; the default policy is %.100s, and "
@@ -440,7 +412,7 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
             alter_followers(c, d, q->duration_ms, plan).has_shorter ? SHORTER_TABLES : NULL;
         return ERR_OK;
     }
-    enum err_code code = check_retention(c, q->duration_ms, e);
+    enum err_code code = table_check_retention(q->duration_ms, e);
     if (code != ERR_OK) {
         return code;
     }
@@ -457,7 +429,7 @@ static enum err_code alter_policy(const struct catalog *c, const struct database
     } else if (shortens && d == parent && !policy_is_separating(d) && has_tables(c, d)) {
         plan->warning = "rows that were written to other policies share these tables, and expire "
                         "too; " POLICY_ADVICE;
-    } else if (shortens && has_tables(c, d) && catalog_cluster_version(c) >= CLUSTER_VERSION_5) {
+    } else if (shortens && has_tables(c, d)) {
         plan->warning = "all older rows will expire; in SQL, RESTORE DATABASE brings them back "
                         "while SHOW CHECKPOINTS lists this change";
     }
@@ -511,7 +483,7 @@ enum err_code influx_plan_make(const struct catalog *c, const struct influx_quer
         return plan_for_existing(c, d, q, plan, e);
     }
     if (q->statement == INFLUX_CREATE_DATABASE) {
-        code = schema_check_database(catalog_cluster_version(c), bytes_str(q->database), e);
+        code = schema_check_database(CLUSTER_VERSION_MIN, bytes_str(q->database), e);
         return code == ERR_OK ? create_database(c, q->database, q, plan, e) : code;
     }
     return q->statement == INFLUX_DROP_DATABASE

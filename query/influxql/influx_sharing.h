@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Remembers which rows may belong to a former default policy, so that statements on the new default
- * do not destroy them. From cluster version 6 on, a database setting holds this:
+ * do not destroy them. A database setting holds this:
  *
  *   shared_tables = until_ms/retention_ms/table/table...
  *

@@ -175,17 +175,6 @@ static bool bind_by_rules(struct sql_binder *b, const struct sql_statement *stat
     return sql_round_time_literals(b);
 }
 
-/* Whether the query must be bound again so that gap filling over dates yields timestamps. This
- * keeps queries working that rely on the result type of release 0.3.0. */
-static bool needs_timestamps(const struct sql_binder *b)
-{
-    const char *state = b->context->error.state;
-    return b->has_date_gaps &&
-           (sql_failed(b->context) ? sqlstate_is(state, SQLSTATE_CLASS_SYNTAX_OR_ACCESS_RULE) ||
-                                         sqlstate_is(state, SQLSTATE_CLASS_DATA_EXCEPTION)
-                                   : b->needs_time_of_gaps);
-}
-
 static void optimize(struct sql_program *p, const struct sql_bind_options *options)
 {
     struct io *io = p->analyze ? p->arena->context->settings->io : NULL;
@@ -213,15 +202,6 @@ static const struct sql_query *bind_query(struct sql_arena *a,
     struct sql_binder b = {.arena = a};
     struct sql_rules rules = {0};
     bool rounds_times = bind_by_rules(&b, statement, options, rules);
-    if (needs_timestamps(&b)) {
-        struct sql_error first = c->error;
-        c->error = (struct sql_error){0};
-        rules.fills_timestamps = true;
-        rounds_times = bind_by_rules(&b, statement, options, rules);
-        if (sql_failed(c) && first.state[0] != 0) {
-            c->error = first;
-        }
-    }
     if (rounds_times && b.has_casts_to_round && !sql_failed(c)) {
         rules.rounds_casts = true;
         rounds_times = bind_by_rules(&b, statement, options, rules);

@@ -19,7 +19,7 @@
 enum { HEADER_SIZE = 20, FORMAT_AT = 4, PAGED_AT = 6, SIZE_AT = 8, CRC_AT = 16, PARTS_MAX = 65536 };
 
 /* Each cluster version has its own format, so that the header alone tells the version. */
-enum { FORMAT_ABOVE_VERSION = (int)MANIFEST_FORMAT_MIN - (int)CLUSTER_VERSION_MIN };
+enum { FORMAT_ABOVE_VERSION = (int)MANIFEST_FORMAT_MIN - (int)CLUSTER_VERSION_1 };
 _Static_assert((int)MANIFEST_FORMAT_MAX == (int)CLUSTER_VERSION_MAX + (int)FORMAT_ABOVE_VERSION,
                "a new cluster version needs a new manifest format");
 

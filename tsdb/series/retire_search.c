@@ -3,7 +3,6 @@
 #include "tsdb/series/retire_search.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/catalog/time_unit.h"
 #include "tsdb/checkpoint/compaction_plan.h"
@@ -663,7 +662,7 @@ bool retire_search_goes_on(const struct retire_search *s, const struct tsdb *db)
 
 bool retire_search_may_find(const struct retire_search *s, struct tsdb *db)
 {
-    return s->state == IDLE && tsdb_cluster_version(db) >= CLUSTER_VERSION_5 &&
+    return s->state == IDLE &&
            (db->has_ended || tsdb_setting_value(db, SETTING_KEY_SERIES_RETIRE_AFTER) > 0);
 }
 

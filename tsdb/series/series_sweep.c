@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "tsdb/catalog/active_series.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/ended/series_cursor.h"
@@ -410,8 +409,7 @@ static bool is_current(const struct series_sweep *s, const struct tsdb *db)
 
 bool series_sweep_may_find(const struct series_sweep *s, const struct tsdb *db)
 {
-    return s->state == IDLE && tsdb_cluster_version(db) >= CLUSTER_VERSION_2 &&
-           atomic_load(&db->emptied_index) > s->searched_index;
+    return s->state == IDLE && atomic_load(&db->emptied_index) > s->searched_index;
 }
 
 bool series_sweep_is_awaited(const struct series_sweep *s, const struct tsdb *db)

@@ -88,7 +88,7 @@ static enum err_code get_setting(const struct version *v, struct actor actor, st
     }
     uint32_t version = catalog_cluster_version(v->catalog);
     struct parameter p;
-    for (size_t i = 0; version >= CLUSTER_VERSION_2 && parameter_at(i, &p); i++) {
+    for (size_t i = 0; parameter_at(i, &p); i++) {
         if (bytes_equal(name, bytes_str(p.name))) {
             name = bytes_str(p.setting->name);
         }
@@ -159,26 +159,6 @@ static struct table_storage *find_storage(const struct version *v)
     return tables;
 }
 
-struct listing {
-    uint64_t count_max; /* 0: all tables in one response */
-    bool names_table;
-    bool all_kinds;
-};
-
-static struct listing read_listing(struct bytes request)
-{
-    struct listing l = {0};
-    struct bytes table = {0};
-    const struct wire_target fields[] = {
-        wire_to_uint(PB_LIST_TABLES_REQUEST_PAGE_SIZE, &l.count_max),
-        wire_to_bytes(PB_LIST_TABLES_REQUEST_TABLE, &table),
-        wire_to_bool(PB_LIST_TABLES_REQUEST_ALL_KINDS, &l.all_kinds),
-    };
-    (void)WIRE_READ(request, fields);
-    l.names_table = table.size > 0;
-    return l;
-}
-
 static void list_databases(const struct version *v, struct actor actor, struct buf *answer)
 {
     struct buf retentions = {0};
@@ -189,9 +169,7 @@ static void list_databases(const struct version *v, struct actor actor, struct b
             buf_put_varint(&retentions, catalog_find_database(v->catalog, name)->retention_ms);
         }
     }
-    if (catalog_cluster_version(v->catalog) >= CLUSTER_VERSION_2) {
-        wire_put_bytes(answer, PB_LIST_DATABASES_RESPONSE_RETENTION_MS, buf_bytes(&retentions));
-    }
+    wire_put_bytes(answer, PB_LIST_DATABASES_RESPONSE_RETENTION_MS, buf_bytes(&retentions));
     buf_deinit(&retentions);
 }
 
@@ -204,7 +182,8 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
     if (code != ERR_OK) {
         return code;
     }
-    const struct listing l = read_listing(request);
+    uint64_t count_max = 0; /* 0: all tables in one response */
+    (void)wire_read_one(request, wire_to_uint(PB_LIST_TABLES_REQUEST_PAGE_SIZE, &count_max));
     size_t size_max = answer->size + PAGE_FULL_SIZE;
     struct table_storage *tables = find_storage(v);
     uint64_t count = 0;
@@ -214,15 +193,7 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
             !access_may_see(v->access, asker.actor, bytes_str(t->database), bytes_str(t->name))) {
             continue;
         }
-        /* Hide tables without a time column from older clients, which take every table's first
-         * column for its time. */
-        if (!l.all_kinds && table_has_row_ids(t)) {
-            if (l.names_table && end - first == 1) {
-                code = table_need_time(t, e);
-            }
-            continue;
-        }
-        if (l.count_max > 0 && (count++ == l.count_max || answer->size >= size_max)) {
+        if (count_max > 0 && (count++ == count_max || answer->size >= size_max)) {
             catalog_put_page_token(v->catalog, i, answer);
             break;
         }
@@ -234,7 +205,6 @@ static enum err_code list_tables(const struct version *v, struct asker asker, st
         wire_put_uint(answer, PB_TABLE_STORAGE_BYTES, s->size);
         wire_end(answer, mark);
     }
-    wire_put_uint(answer, PB_LIST_TABLES_RESPONSE_PAGED, l.count_max > 0 ? 1 : 0);
     mem_free(tables);
     return code;
 }

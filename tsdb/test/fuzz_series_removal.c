@@ -11,8 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     enum { SERIES = 20 };
-    struct catalog *old = line_catalog();
-    struct catalog *c = catalog_with_cluster_version(old, CLUSTER_VERSION_2);
+    struct catalog *c = line_catalog();
     struct memory *memory = memory_new(1, DEDUP_OVERRIDE);
     for (unsigned id = 1; id <= SERIES; id++) {
         const uint8_t key[] = {1, 1, (uint8_t)id};
@@ -26,6 +25,5 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     catalog_unref(rest);
     memory_unref(memory);
     catalog_unref(c);
-    catalog_unref(old);
     return 0;
 }

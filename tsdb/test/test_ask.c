@@ -158,7 +158,6 @@ static void expect_page(struct fixture *f, uint32_t count_max, struct buf *token
     Tidemark__V1__ListTablesResponse *r =
         tidemark__v1__list_tables_response__unpack(NULL, answer.size, answer.data);
     REQUIRE(r != NULL);
-    EXPECT(r->paged == (count_max > 0));
     EXPECT_UINT(r->n_storage, r->n_tables);
     REQUIRE_UINT(r->n_tables, strlen(want));
     for (size_t i = 0; i < r->n_tables; i++) {
@@ -279,13 +278,12 @@ TEST(ask, a_page_and_its_token_name_no_hidden_table)
 }
 
 /* Each table with its kind, its columns and its number of tags. After an error, its text. */
-static const char *list_kinds(struct fixture *f, const char *table, bool all_kinds)
+static const char *list_kinds(struct fixture *f, const char *table)
 {
     Tidemark__V1__ListTablesRequest request;
     tidemark__v1__list_tables_request__init(&request);
     request.database = (char *)(uintptr_t)"d";
     request.table = (char *)(uintptr_t)table;
-    request.all_kinds = all_kinds;
     uint8_t packed[32];
     struct buf answer = {0};
     struct bytes bytes = bytes_of(packed, protobuf_c_message_pack(&request.base, packed));
@@ -305,13 +303,12 @@ static const char *list_kinds(struct fixture *f, const char *table, bool all_kin
     return code == ERR_OK ? (const char *)f->text.data : f->err.text;
 }
 
-TEST(ask, ordinary_tables_are_listed_on_request_and_hidden_ones_never)
+TEST(ask, ordinary_tables_are_listed_and_hidden_ones_never)
 {
     struct fixture f = fixture_open_ordinary();
     (void)fill_hidden(&f, 3);
-    EXPECT_STR(list_kinds(&f, "", false), "m:0 time 3;");
-    EXPECT_STR(list_kinds(&f, "", true), "m:0 time 3;o:2 id 0;");
-    EXPECT_STR(list_kinds(&f, "hidden", true), "");
-    EXPECT_STR(list_kinds(&f, "o", false), "\"o\" is an ordinary table: read it through SQL");
+    EXPECT_STR(list_kinds(&f, ""), "m:0 time 3;o:2 id 0;");
+    EXPECT_STR(list_kinds(&f, "o"), "o:2 id 0;");
+    EXPECT_STR(list_kinds(&f, "hidden"), "");
     fixture_close(&f);
 }

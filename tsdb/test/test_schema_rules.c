@@ -54,7 +54,7 @@ static enum err_code create(uint32_t version, struct shape s)
         line_put_definition(&table.body, 4, name, (uint64_t[]){VALUE_STRING, i < s.primary, 1, 0});
     }
     wire_end(&table.body, definition);
-    struct catalog *first = line_catalog();
+    struct catalog *first = line_catalog_at(CLUSTER_VERSION_1);
     struct catalog *c = catalog_with_cluster_version(first, version);
     enum err_code code = line_change(&c, &table, &err);
     catalog_unref(first);
@@ -65,7 +65,7 @@ static enum err_code create(uint32_t version, struct shape s)
 
 TEST(schema_rules, version_1_adds_no_column_with_a_quote)
 {
-    struct catalog *c = line_catalog();
+    struct catalog *c = line_catalog_at(CLUSTER_VERSION_1);
     struct line_command alter = {.kind = COMMAND_ALTER_TABLE};
     wire_put_str(&alter.body, 1, "plant");
     wire_put_str(&alter.body, 2, "strict");

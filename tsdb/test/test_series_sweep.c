@@ -57,19 +57,6 @@ TEST(series_sweep, a_series_whose_rows_cannot_be_read_stays)
     fixture_close(&f);
 }
 
-TEST(series_sweep, nothing_is_searched_at_cluster_version_1)
-{
-    struct fixture f = fixture_open(false);
-    struct series_sweep *s = series_sweep_open();
-    EXPECT_OK(put_hosts(&f, 0, 2, 1));
-    EXPECT_OK(delete_rows(&f, NULL, NULL, 0, 2));
-    EXPECT(!series_sweep_may_find(s, f.db));
-    EXPECT_OK(raise_cluster_version(&f, CLUSTER_VERSION_2));
-    EXPECT(series_sweep_may_find(s, f.db));
-    series_sweep_close(s);
-    fixture_close(&f);
-}
-
 TEST(series_sweep, a_search_is_outgrown_by_an_eighth_more_series)
 {
     struct fixture f = open_with_files("65536");

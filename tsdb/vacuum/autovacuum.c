@@ -5,7 +5,6 @@
  * until they are worth the rewrite, alone or together with those of the other tables. */
 #include "base/hash.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "tsdb/checkpoint/compaction_plan.h"
 #include "tsdb/state/db.h"
 #include "tsdb/vacuum/vacuum.h"
@@ -161,8 +160,7 @@ bool tsdb_autovacuum_body(struct tsdb *db, uint64_t now_ms, struct buf *body)
 {
     struct version *v = versions_pin(&db->versions);
     size_t size = body->size;
-    bool is_free = !vacuum_state_is_running(v->vacuum) ||
-                   (v->vacuum->awaits_thaw && tsdb_cluster_version(db) >= CLUSTER_VERSION_4);
+    bool is_free = !vacuum_state_is_running(v->vacuum) || v->vacuum->awaits_thaw;
     if (undo_list_count(v->undo) > 0 && is_free) {
         put_due_tables(v, false, body);
     }
@@ -225,9 +223,6 @@ static void put_worn_tables(const struct version *v, struct buf *body, struct bu
 
 uint64_t tsdb_autovacuum_body_for_space(struct tsdb *db, uint64_t now_ms, struct buf *body)
 {
-    if (tsdb_cluster_version(db) < CLUSTER_VERSION_2) {
-        return 0;
-    }
     struct version *v = versions_pin(&db->versions);
     struct buf tables = {0};
     struct buf causes = {0};

@@ -31,24 +31,6 @@ TEST(program_admin, status_shows_every_node)
     fake_close(f);
 }
 
-/* The fake cluster answers as release 0.1.0 does: without versions, and without the method. */
-TEST(program_admin, upgrade_commands_understand_nodes_of_the_first_release)
-{
-    struct fake *f = fake_open(2, false);
-    fake_start(f);
-    const struct ran *r = RUN(fake_endpoints(f), "upgrade", "status", "--format", "csv");
-    EXPECT_INT(r->code, 0);
-    EXPECT_STR(r->out, "name,binary,supports_min,supports_max,cluster_version\n"
-                       "n1,0.1.0,1,1,1\nn2,0.1.0,1,1,1\n");
-    r = RUN(fake_endpoints(f), "upgrade", "status", "--format", "json");
-    expect_json(r);
-    EXPECT_CONTAINS(r->out, "\"can_finalize\": false");
-    r = RUN(fake_endpoints(f), "upgrade", "finalize");
-    EXPECT_INT(r->code, 1);
-    EXPECT_CONTAINS(r->err, "n1 runs tidemarkd 0.1.0, n2 runs tidemarkd 0.1.0");
-    fake_close(f);
-}
-
 TEST(program_admin, status_shows_every_log)
 {
     struct fake *f = fake_open(2, false);
@@ -209,9 +191,6 @@ TEST(program_admin, the_list_of_tables_joins_all_pages)
     EXPECT_INT(RUN(at, "table", "create", "site.a", "--column", "v:double")->code, 0);
     EXPECT_INT(RUN(at, "table", "create", "site.b", "--column", "v:double")->code, 0);
     EXPECT_CONTAINS(RUN(at, "table", "list")->out, "bytes\nsite,a,2,0,3,,,,\nsite,b,");
-    EXPECT_INT(RUN(at, "table", "create", "site.old", "--column", "v:double")->code, 0);
-    EXPECT_CONTAINS(RUN(at, "table", "list")->out,
-                    "bytes\nsite,a,2,0,3,,,,\nsite,b,2,0,3,,,,\nsite,old,");
     fake_close(f);
 }
 

@@ -34,7 +34,6 @@ static const char profiles[] =
 
 static const char *const *variables; /* names and values in turn */
 static bool allows_instance_role;    /* in the next load */
-static bool has_strict_profiles;     /* in all loads */
 static struct s3_config config;
 static struct err error;
 
@@ -63,8 +62,7 @@ static enum err_code load(const char *file, const char *const *given)
     const struct s3_sources sources = {.io = io,
                                        .environment = environment,
                                        .file = file,
-                                       .allows_instance_role = allows_instance_role,
-                                       .has_strict_profiles = has_strict_profiles};
+                                       .allows_instance_role = allows_instance_role};
     enum err_code code = s3_config_load(&sources, &loaded, &error);
     if (code == ERR_OK) {
         config = *loaded;
@@ -120,17 +118,11 @@ static void expect_static(const char *id, const char *warning)
     EXPECT_CONTAINS(config.warning, warning);
 }
 
-TEST(s3_config, static_keys_win_as_in_release_0_3_0)
+TEST(s3_config, static_keys_win_over_temporary_ones)
 {
     allows_instance_role = true;
     EXPECT_OK(LOAD(NULL, HOME, IDENTITY, CONTAINER, INSTANCE));
     expect_static("a", "");
-    EXPECT_OK(LOAD(NULL, PROFILE("both")));
-    expect_static("k", "is not assumed");
-    EXPECT_OK(LOAD(NULL, PROFILE("mfa"), KEY));
-    expect_static("id", "is not assumed");
-    EXPECT_OK(LOAD(NULL, PROFILE("misspelled"), KEY));
-    expect_static("id", "no file has the profile [misspelled]");
 }
 
 TEST(s3_config, temporary_keys_have_an_order)
@@ -194,20 +186,18 @@ TEST(s3_config, the_role_of_the_instance_needs_the_option)
     EXPECT_ERR(LOAD(NULL, INSTANCE, "AWS_EC2_METADATA_DISABLED", "TRUE"), ERR_INVALID);
 }
 
-TEST(s3_config, a_section_of_services_gives_the_endpoints_that_the_profile_lacks)
+TEST(s3_config, a_section_of_services_outranks_the_endpoints_of_the_profile)
 {
     EXPECT_OK(LOAD(NULL, PROFILE("served")));
     EXPECT_STR(config.place.endpoint, "http://new");
     EXPECT_STR(config.plan.sts_endpoint, "http://sts");
     EXPECT_OK(LOAD(NULL, PROFILE("twice"), KEY));
-    EXPECT_STR(config.place.endpoint, "http://old");
-    EXPECT_CONTAINS(config.warning, "and not that of [services mine]");
+    EXPECT_STR(config.place.endpoint, "http://new");
     EXPECT(config.place.addressing == S3_ADDRESS_VIRTUAL);
 }
 
-TEST(s3_config, strict_profiles_follow_the_tools_of_aws)
+TEST(s3_config, profiles_follow_the_tools_of_aws)
 {
-    has_strict_profiles = true;
     EXPECT_OK(LOAD(NULL, PROFILE("both")));
     EXPECT_UINT(config.plan.role_count, 1);
     EXPECT_STR(config.plan.roles[0].arn, "arn:b");
@@ -222,5 +212,4 @@ TEST(s3_config, strict_profiles_follow_the_tools_of_aws)
     EXPECT_STR(config.place.endpoint, "http://variable");
     EXPECT_ERR(LOAD(NULL, PROFILE("misspelled"), KEY), ERR_INVALID);
     EXPECT_CONTAINS(error.text, "no file has the profile [misspelled]");
-    has_strict_profiles = false;
 }

@@ -4,7 +4,6 @@
 #include "node/member/checkpoint/member_series.h"
 
 #include "node/member/member_internal.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire.h"
 #include "tsdb/cold/cold_wait.h"
@@ -152,7 +151,7 @@ static void watch_limits(struct member *m)
     const struct series_limits l = tsdb_series_limits(m->db);
     bool is_full = l.budget_reached > 0 || l.used.count >= l.count_max ||
                    l.used.size >= l.size_max - l.size_max / SIZE_SHARE;
-    if (!is_full || !s->near_limit || tsdb_cluster_version(m->db) < CLUSTER_VERSION_5) {
+    if (!is_full || !s->near_limit) {
         s->full_index = 0;
     } else if (s->full_index == 0) {
         s->full_index = m->applied_index;
@@ -164,8 +163,7 @@ static bool can_retire(struct member *m)
 {
     const struct series_limits l = tsdb_series_limits(m->db);
     uint64_t count_min = (uint64_t)tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_MIN_COUNT);
-    return tsdb_cluster_version(m->db) >= CLUSTER_VERSION_5 &&
-           tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_AFTER) > 0 &&
+    return tsdb_setting_value(m->db, SETTING_KEY_SERIES_RETIRE_AFTER) > 0 &&
            (l.count_max >= count_min || l.used.count >= count_min);
 }
 

@@ -11,7 +11,6 @@
 #include "base/text/duration.h"
 #include "node/member/member_internal.h"
 #include "proto/clock_change.h"
-#include "proto/cluster_version.h"
 #include "tsdb/settings/settings.h"
 
 enum {
@@ -88,20 +87,6 @@ static bool has_current_log(const struct member *m)
            (s.leader != 0 && s.commit_heard != 0 && s.last_index >= s.commit_heard);
 }
 
-/* Whether commit times must follow the voters' clocks despite an untrusted jump. Below cluster
- * version 5 the state cannot record such a jump. If the clocks are right, a commit time that is
- * held back would make ts.future_rows.refuse reject all current rows. */
-static bool must_commit_by_voters(const struct member *m)
-{
-    if (m->clock.guard.held_ms == 0 || m->upgrade.version >= CLUSTER_VERSION_5 || m->db == NULL) {
-        return false;
-    }
-    struct settings *values = tsdb_settings(m->db);
-    bool refuses = settings_value(values, SETTING_KEY_FUTURE_ROWS_REFUSE) != 0;
-    settings_unref(values);
-    return refuses;
-}
-
 /* Feeds a new reading to the clock guard, and returns the clock state that the log records. */
 static struct clock_state read_clocks(struct member *m)
 {
@@ -116,7 +101,7 @@ static struct clock_state read_clocks(struct member *m)
     const struct clock_reading reading = {
         .monotonic_ms = m->now_ms,
         .voters_ms = c->voters_ms,
-        .commit_ms = must_commit_by_voters(m) ? 0 : logged.time_us / 1000,
+        .commit_ms = logged.time_us / 1000,
         .logged_held_ms = logged.ahead_ms,
     };
     clock_guard_step(&c->guard, &reading);
@@ -135,7 +120,7 @@ uint64_t member_trusted_time_ms(struct member *m)
 uint64_t member_clock_read_us(struct member *m)
 {
     (void)read_clocks(m);
-    uint64_t time_ms = must_commit_by_voters(m) ? m->clock.voters_ms : m->clock.guard.trusted_ms;
+    uint64_t time_ms = m->clock.guard.trusted_ms;
     int64_t wall_us = io_wall_us(storage_io(m->storage));
     if (wall_us > 0 && distance((uint64_t)wall_us / 1000, time_ms) <= CLOCK_SKEW_MS_MAX) {
         return (uint64_t)wall_us;
@@ -143,21 +128,11 @@ uint64_t member_clock_read_us(struct member *m)
     return time_ms != 0 ? time_ms * 1000 : 1;
 }
 
-enum err_code member_clock_accept(struct member *m, struct command *command, struct err *e)
+enum err_code member_clock_accept(struct member *m, struct err *e)
 {
     struct clock_state logged = read_clocks(m);
     if (m->clock.voters_ms == 0) {
         return err_set(e, ERR_UNAVAILABLE, "too few voters have reported their clocks; retry");
-    }
-    if (m->upgrade.version < CLUSTER_VERSION_5) {
-        if (member_commit_time_is_ahead(logged.time_us, m->clock.voters_ms * 1000)) {
-            return cluster_version_refuse(e, ERR_STATE, CLUSTER_VERSION_5,
-                                          "lowering the commit time");
-        }
-        /* Any durable entry carries the accepted time to the other nodes. An EXPIRE without a time
-         * serves as a no-op. */
-        command->kind = COMMAND_EXPIRE;
-        command->body = bytes_str("");
     }
     log_info(m->log, "node", "clock-accepted", "time_ms=%" PRIu64 " commit_time_ms=%" PRIu64,
              m->clock.voters_ms, logged.time_us / 1000);
@@ -172,8 +147,7 @@ void member_clock_log_hold(struct member *m)
     uint64_t logged_ms = read_clocks(m).ahead_ms;
     uint64_t held_ms = m->clock.guard.held_ms;
     bool is_logged = (held_ms == 0) == (logged_ms == 0) && distance(held_ms, logged_ms) < HOUR_MS;
-    if (is_logged || m->clock.voters_ms == 0 || m->upgrade.version < CLUSTER_VERSION_5 ||
-        m->level != NULL) {
+    if (is_logged || m->clock.voters_ms == 0 || m->level != NULL) {
         return;
     }
     struct buf body = {0};

@@ -36,9 +36,7 @@ uint64_t member_trusted_time_ms(struct member *m);
 uint64_t member_clock_read_us(struct member *m);
 
 /* Leader only. Trusts the voters' clocks as they are, for an ACCEPT_CLOCK that is proposed next.
- * Below cluster version 5 it changes *command into one of that version. ERR_UNAVAILABLE: their time
- * is not known. ERR_STATE: the commit time cannot fall at this cluster version. */
-MUST_CHECK enum err_code member_clock_accept(struct member *m, struct command *command,
-                                             struct err *e);
+ * ERR_UNAVAILABLE: their time is not known. */
+MUST_CHECK enum err_code member_clock_accept(struct member *m, struct err *e);
 
 #endif

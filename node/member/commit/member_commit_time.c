@@ -6,14 +6,13 @@
 
 #include "node/member/member_internal.h"
 #include "proto/clock_change.h"
-#include "proto/cluster_version.h"
 
 struct entry *member_entry_new(const struct member *m, struct bytes commands)
 {
     CHECK(commands.size > 0);
-    /* A new leader may not have applied the upgrade to cluster version 2 yet. A commit time in its
-     * log proves that the upgrade has happened. */
-    if (m->upgrade.version < CLUSTER_VERSION_2 && m->commit_time.seen.time_us == 0) {
+    /* The first cluster version has no commit times, and every log begins at it. */
+    if (member_upgrade_is_starting(m) && m->commit_time.seen.time_us == 0 &&
+        tsdb_commit_time_us(m->db) == 0) {
         return entry_new(ENTRY_COMMAND, 0, 0, commands);
     }
     struct bytes space = {NULL, commands.size + COMMIT_TIME_SIZE};

@@ -18,8 +18,8 @@ struct member_commit_time {
     struct clock_state before;
 };
 
-/* Creates an entry with these commands, which the caller owns. From cluster version 2 on, it has
- * space for its commit time. */
+/* Creates an entry with these commands, which the caller owns. It has space for its commit time,
+ * unless no entry or state of a starting node has one yet. */
 struct entry *member_entry_new(const struct member *m, struct bytes commands);
 /* Fills in the time of entries from member_entry_new(), just before they are submitted. */
 void member_commit_time_stamp(struct member *m, struct entry **entries, size_t count);

@@ -5,9 +5,7 @@
 
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.pb-c.h"
-#include "tsdb/core/refusal_text.h"
 
 /* --- forwarding requests to the leader --- */
 
@@ -392,9 +390,7 @@ void member_take_forward_response(struct member *m, uint64_t peer_id,
     request_list_remove(&m->forwarder.commands, r);
     struct member_reply reply = {
         .code = (enum err_code)a->code,
-        .cause = a->cause > ERR_CAUSE_NONE && a->cause < ERR_CAUSE_COUNT
-                     ? (enum err_cause)a->cause
-                     : refusal_text_cause((enum err_code)a->code, a->text),
+        .cause = a->cause < ERR_CAUSE_COUNT ? (enum err_cause)a->cause : ERR_CAUSE_NONE,
         .text = a->text,
         .index = a->index,
         .blocked_ms = a->blocked_ms,
@@ -454,10 +450,6 @@ void member_ask_sessions(struct member *m, uint64_t peer_id, struct bytes reques
     if (!begin_asking(m, peer_id, r)) {
         return;
     }
-    if (member_peer(m, peer_id)->cluster_version_max < CLUSTER_VERSION_4) {
-        member_reply_error(r, ERR_UNSUPPORTED, "its program is too old");
-        return;
-    }
     Tidemark__Peer__V1__SessionsRequest question;
     tidemark__peer__v1__sessions_request__init(&question);
     question.token = r->token;
@@ -512,12 +504,9 @@ static void take_status_response(struct member *m, const Tidemark__Peer__V1__Sta
 
 /* --- cancel requests of SQL clients --- */
 
-/* Whether the peer supports cancel requests. Older releases ignore them, so their response must not
- * be awaited. */
 static bool takes_cancels(const struct member *m, const struct peer *p)
 {
-    return p->connected && p->cluster_id != 0 && p->cluster_id == member_hard(m)->cluster_id &&
-           p->cluster_version_max > CLUSTER_VERSION_2;
+    return p->connected && p->cluster_id != 0 && p->cluster_id == member_hard(m)->cluster_id;
 }
 
 void member_forward_cancel(struct member *m, uint32_t process_id, uint32_t secret,

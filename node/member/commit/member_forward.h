@@ -14,8 +14,8 @@
 enum { MEMBER_CANCELS_MAX = 64 }; /* cancel requests that wait for their responses */
 enum { MEMBER_TOKENS_KEPT = 64 };
 
-/* Kinds of a Forward message that are no commands. Release 0.5.0 refuses the last two, because
- * their request is empty. FORWARD_OUTCOMES has its first log index in 'offset'. */
+/* Kinds of a Forward message that are no commands. FORWARD_OUTCOMES has its first
+ * log index in 'offset'. */
 enum forward_kind {
     FORWARD_TIER = 256, /* member_tier.h */
     FORWARD_OUTCOMES,   /* member_outcomes.h */

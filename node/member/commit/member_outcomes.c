@@ -4,8 +4,7 @@
 
 #include "node/member/commit/proposal.h"
 
-/* Flags of a result. Older nodes read any flag as RESULT_REPEATED, which is harmless because
- * nothing acts on it. */
+/* Flags of a result. */
 enum { RESULT_REPEATED = 1, RESULT_SESSION_UNKNOWN = 2, RESULT_COLD = 4 };
 
 void member_result_put(struct buf *out, const struct tsdb_result *r)

@@ -324,9 +324,12 @@ static void add_to_batch(struct member *m, const struct command *command, struct
 
 /* --- proposing --- */
 
-static const char *why_unavailable(const struct member *m)
+const char *member_why_unavailable(const struct member *m)
 {
-    return m->message[0] != '\0' ? m->message : member_why_no_leader(m);
+    if (m->message[0] != '\0') {
+        return m->message;
+    }
+    return member_upgrade_is_migrating(m) ? MEMBER_MIGRATION_TEXT : member_why_no_leader(m);
 }
 
 /* Whether another node may have applied entries that this one has not. A follower can be ahead of
@@ -377,12 +380,12 @@ static bool only_drops(struct member *m, const struct command *command)
     return drops;
 }
 
-static void accept_clock(struct member *m, struct command command, struct member_request *r)
+static void accept_clock(struct member *m, const struct command *command, struct member_request *r)
 {
     struct err e;
     member_propose_batch(m);
-    if (member_clock_accept(m, &command, &e) == ERR_OK) {
-        add_to_batch(m, &command, (struct tsdb_load){0}, NULL, r);
+    if (member_clock_accept(m, &e) == ERR_OK) {
+        add_to_batch(m, command, (struct tsdb_load){0}, NULL, r);
     } else {
         member_reply_refusal(r, &e);
     }
@@ -433,7 +436,7 @@ static void propose_here(struct member *m, const struct command *command, struct
         member_clock_log_hold(m);
     }
     if (command->kind == COMMAND_ACCEPT_CLOCK) {
-        accept_clock(m, *command, r);
+        accept_clock(m, command, r);
     } else if (command->body.size > LIMIT_MESSAGE_SIZE_MAX) {
         add_in_parts(m, command, load, r);
     } else if (!member_level_take(m, command, r)) {
@@ -489,7 +492,7 @@ void member_propose_checked(struct member *m, const struct command *command,
         member_level_hold(m, command, r);
     } else if (!member_serves_clients(m) || (m->state != MEMBER_STANDALONE && m->replica == NULL) ||
                (m->state == MEMBER_STANDALONE && !m->standalone.ready)) {
-        member_reply_error(r, ERR_UNAVAILABLE, "%s", why_unavailable(m));
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_unavailable(m));
     } else if (member_upgrade_allows(m, command->kind, &e) != ERR_OK) {
         member_reply_refusal(r, &e);
     } else if (member_handover_hold(m, command, r)) {
@@ -581,12 +584,17 @@ void member_drop_parsed(struct parsed_writes *parsed)
 
 /* --- the state of the proposer --- */
 
-bool member_may_propose(const struct member *m)
+bool member_is_proposer(const struct member *m)
 {
     if (m->state == MEMBER_STANDALONE) {
         return m->standalone.ready;
     }
     return m->replica != NULL && m->formed && replica_status(m->replica).leader_ready;
+}
+
+bool member_may_propose(const struct member *m)
+{
+    return member_is_proposer(m) && !member_upgrade_is_starting(m);
 }
 
 bool member_proposer_is_awaited(const struct member *m)

@@ -48,7 +48,11 @@ struct member_proposer {
 };
 
 /* Whether the node may propose commands of its own: it leads or is standalone. */
+bool member_is_proposer(const struct member *m);
+/* The same, and the state has a cluster version that this program serves. */
 bool member_may_propose(const struct member *m);
+/* The reason why member_serves_clients() is false. */
+const char *member_why_unavailable(const struct member *m);
 /* Like member_propose(), for a command that has passed the queue of member_intake.h. 'precheck' is
  * borrowed, and may be NULL. */
 void member_propose_checked(struct member *m, const struct command *command,

@@ -90,6 +90,8 @@ void member_read(struct member *m, bool stale, uint64_t index_min, struct member
                            m->message[0] != '\0' ? m->message : member_state_name(m->state));
     } else if (member_alone_refuses(m)) {
         member_reply_error(r, ERR_UNAVAILABLE, "%s", m->alone.text);
+    } else if (member_upgrade_is_starting(m)) {
+        member_reply_error(r, ERR_UNAVAILABLE, "%s", member_why_unavailable(m));
     } else if (stale || here || m->state == MEMBER_STANDALONE) {
         member_serve_read(m, r);
     } else if (!member_serves_clients(m)) {

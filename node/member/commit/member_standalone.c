@@ -9,7 +9,6 @@
 #include <inttypes.h>
 
 #include "node/member/member_internal.h"
-#include "proto/cluster_version.h"
 #include "tsdb/apply/gap_recall.h"
 #include "tsdb/changes/change_log.h"
 #include "tsdb/state/loss_recovery.h"
@@ -109,8 +108,7 @@ static bool doubt_constraints(struct member *m)
  * their LSNs, and the consumer would skip those. */
 static void lose_slots(struct member *m)
 {
-    if (!storage_report(m->storage, STORAGE_LOCAL)->loss_found || !change_log_has_slots(m->db) ||
-        tsdb_cluster_version(m->db) < CLUSTER_VERSION_6) {
+    if (!storage_report(m->storage, STORAGE_LOCAL)->loss_found || !change_log_has_slots(m->db)) {
         return;
     }
     struct buf body = {0};

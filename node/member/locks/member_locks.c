@@ -7,7 +7,6 @@
 
 #include "locks/lock_list.h"
 #include "node/member/member_internal.h"
-#include "proto/cluster_version.h"
 #include "proto/lease_change.h"
 #include "tsdb/state/leases.h"
 
@@ -119,7 +118,6 @@ static uint64_t follow_role(struct member *m)
                                                : 0;
         term = status.term;
     }
-    leader = m->upgrade.version >= CLUSTER_VERSION_3 ? leader : 0;
     if (l->server != NULL && member_level_reads_here(m)) {
         leader = own_id(m); /* a WAL level change raises the term, but no other node can have led */
     } else if (l->server != NULL && (leader != own_id(m) || term != l->term)) {
@@ -375,7 +373,7 @@ static void take_own_messages(struct member *m)
 void member_locks_flush(struct member *m)
 {
     struct member_locks *l = &m->locks;
-    if (m->upgrade.version < CLUSTER_VERSION_3 || member_is_ending(m)) {
+    if (member_is_ending(m)) {
         return;
     }
     (void)follow_role(m);

@@ -53,7 +53,7 @@ struct member_locks {
 
 /* Registers the callbacks for lease changes and releases. NULL unregisters them. */
 void member_locks_set_user(struct member *m, const struct member_lock_user *user);
-/* Requests a lock. Fails with ERR_UNAVAILABLE below cluster version 3. The call's done() must not
+/* Requests a lock. The call's done() must not
  * call the member. */
 void member_lock(struct member *m, struct lock_call *call);
 void member_lock_cancel(struct member *m, struct lock_call *call);

@@ -30,7 +30,7 @@ struct bootstrap_job {
     struct hard_state hard;
     struct control control;
     bool raft;
-    uint32_t cluster_version; /* the initial version of a standalone node; else 0 */
+    uint32_t cluster_version; /* the version that the new directory requires */
     struct buf entry;         /* payload of entry 1; empty: none to write */
     bool refused;
     struct err why;
@@ -162,7 +162,7 @@ static void submit_bootstrap(struct member *m, bool raft, struct bytes entry)
     f->hard = *member_hard(m);
     f->control = *member_control(m);
     f->raft = raft;
-    f->cluster_version = raft ? 0 : m->options.cluster_version_new;
+    f->cluster_version = raft ? m->options.cluster_version_min : m->options.cluster_version_new;
     buf_put_bytes(&f->entry, entry);
     member_submit(m, &f->job, LANE_LOG, work_bootstrap, done_bootstrap);
 }

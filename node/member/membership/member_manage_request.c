@@ -8,7 +8,6 @@
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "node/member/membership/member_manage_goal.h"
-#include "proto/cluster_version.h"
 
 static bool has_name(const struct server *s, const char *name)
 {
@@ -149,9 +148,6 @@ static enum err_code goal_promote(const struct member *m, const struct member_ch
 static enum err_code goal_mark(const struct member *m, const struct member_change_request *c,
                                struct manage *g, struct err *e)
 {
-    if (m->upgrade.version < CLUSTER_VERSION_4) {
-        return cluster_version_refuse(e, ERR_STATE, CLUSTER_VERSION_4, "a read replica");
-    }
     const struct server *named = find_newest(m, c->name);
     if (named == NULL) {
         return err_set(e, ERR_NOT_FOUND, "no member is named '%s'", c->name);

@@ -270,8 +270,8 @@ static enum err_code become_seed(struct member *m, const Tidemark__V1__RecoverRe
     if (!member_has_read_logs(m) || own->cluster_id == 0) {
         return err_set(e, ERR_UNAVAILABLE, "this node is starting; retry");
     }
-    if (storage_cluster_version(m->storage) < CLUSTER_VERSION_6) {
-        return cluster_version_refuse(e, ERR_STATE, CLUSTER_VERSION_6, "a recovery");
+    if (storage_cluster_version(m->storage) < CLUSTER_VERSION_MIN) {
+        return err_set(e, ERR_STATE, "%s", MEMBER_MIGRATION_TEXT);
     }
     if (check_cut_off(m, &next.survivors, e) != ERR_OK) {
         return ERR_STATE;

@@ -65,9 +65,15 @@ void member_upgrade_apply(struct member *m, const struct command *command, uint6
     }
 }
 
-void member_upgrade_tick(struct member *m)
+uint32_t member_upgrade_required(const struct member *m)
 {
-    uint32_t required = storage_cluster_version(m->storage);
+    uint32_t marked = storage_cluster_version(m->storage);
+    return marked > m->options.cluster_version_min ? marked : m->options.cluster_version_min;
+}
+
+static void disconnect_old_peers(struct member *m)
+{
+    uint32_t required = member_upgrade_required(m);
     for (size_t i = 0; i < m->peers.count; i++) {
         const struct peer *p = &m->peers.items[i];
         if (p->connected && p->cluster_version_max < required) {
@@ -79,15 +85,7 @@ void member_upgrade_tick(struct member *m)
 enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind, struct err *e)
 {
     uint32_t needed = command_cluster_version(kind);
-    if (kind == COMMAND_ACCEPT_CLOCK && needed > m->upgrade.version) {
-        /* On the leader, member_clock_accept() substitutes an older command. A follower must not
-         * forward the request, because the leader may run an older release. */
-        return member_may_propose(m)
-                   ? ERR_OK
-                   : cluster_version_refuse(e, ERR_STATE, needed,
-                                            "accept_clock() on another node than the leader");
-    }
-    if (needed > CLUSTER_VERSION_1 && needed > m->upgrade.version) {
+    if (needed > m->upgrade.version) {
         return cluster_version_refuse(e, ERR_STATE, needed, "this request");
     }
     return ERR_OK;
@@ -103,6 +101,24 @@ static void propose_own(struct member *m, uint32_t version)
     buf_deinit(&body);
 }
 
+/* Raises the state of an older release. A majority is enough, because every node that can talk to
+ * this one supports the version. The raise may already be in the log, so that is applied first. */
+static void migrate(struct member *m)
+{
+    if (m->upgrade.version < m->options.cluster_version_min && member_is_proposer(m) &&
+        m->replica != NULL && m->applied_index >= replica_status(m->replica).commit_index &&
+        m->level == NULL && !member_is_open(m, m->upgrade.first_index)) {
+        propose_own(m, m->options.cluster_version_min);
+        m->upgrade.first_index = member_last_proposed(m);
+    }
+}
+
+void member_upgrade_tick(struct member *m)
+{
+    disconnect_old_peers(m);
+    migrate(m);
+}
+
 bool member_upgrade_new_cluster(struct member *m)
 {
     const struct control *control = member_control(m);
@@ -114,7 +130,7 @@ bool member_upgrade_new_cluster(struct member *m)
     for (size_t i = 0; i < m->configuration.count; i++) {
         uint64_t id = m->configuration.servers[i].id;
         const struct peer *p = member_peer_find(m, id);
-        uint32_t supported = p == NULL ? CLUSTER_VERSION_1 : p->cluster_version_max;
+        uint32_t supported = p == NULL ? m->options.cluster_version_min : p->cluster_version_max;
         if (id != member_hard(m)->directory_id && supported < version) {
             version = supported;
         }
@@ -162,22 +178,31 @@ static void set_first_level(struct member *m, uint32_t version)
 void member_upgrade_standalone(struct member *m)
 {
     CHECK(m->state == MEMBER_STANDALONE);
-    uint32_t marked = storage_cluster_version(m->storage);
+    uint32_t required = member_upgrade_required(m);
     if (m->applied_index == 0 && m->standalone.index == 0) {
-        set_first_level(m, marked);
+        set_first_level(m, required);
     } else {
-        keep_level(m, marked);
+        keep_level(m, required);
     }
-    if (marked > m->upgrade.version) {
-        propose_own(m, marked);
+    if (required > m->upgrade.version) {
+        propose_own(m, required);
         m->upgrade.first_index = member_last_proposed(m);
     }
 }
 
 bool member_upgrade_is_starting(const struct member *m)
 {
-    return m->upgrade.version < storage_cluster_version(m->storage) &&
-           member_is_open(m, m->upgrade.first_index);
+    return m->upgrade.version < m->options.cluster_version_min ||
+           (m->upgrade.version < storage_cluster_version(m->storage) &&
+            member_is_open(m, m->upgrade.first_index));
+}
+
+bool member_upgrade_is_migrating(const struct member *m)
+{
+    /* A new cluster's log begins at the first version too, but its directories have the mark. */
+    bool is_old = storage_cluster_version(m->storage) < m->options.cluster_version_min ||
+                  m->upgrade.version > 1;
+    return m->formed && m->upgrade.version < m->options.cluster_version_min && is_old;
 }
 
 /* Lists the members that are not known to support the version now. A member that is not connected

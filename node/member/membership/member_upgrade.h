@@ -9,6 +9,9 @@
  * on an older program cannot open the directory, and the node refuses peers that run one. The
  * mark stays if the entry is never committed. The operator then finalizes again.
  *
+ * A state below CLUSTER_VERSION_MIN is *migrated*. The node votes, replicates, repairs and applies,
+ * but serves no client and starts no background work. Its leader proposes that version unasked.
+ *
  * member_finalize() in member.h is the public entry. */
 #ifndef TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_UPGRADE_H
 #define TIDEMARK_NODE_MEMBER_MEMBERSHIP_MEMBER_UPGRADE_H
@@ -19,9 +22,13 @@
 #include "base/err.h"
 #include "node/member/member.h"
 
+#define MEMBER_MIGRATION_TEXT                                                                      \
+    "the data is older than cluster version 6, and is converted once a majority of the nodes "     \
+    "runs with --upgrade-data"
+
 struct member_upgrade {
     uint32_t version; /* the cluster version in the applied state; 0: the state is not open yet */
-    /* Index of the entry that raises a starting standalone node's version; 0: none. */
+    /* Index of the entry that raises the version of a starting node; 0: none. */
     uint64_t first_index;
 };
 
@@ -29,8 +36,9 @@ struct member_upgrade {
 void member_upgrade_applied(struct member *m, uint32_t version);
 /* Call this when a CLUSTER_VERSION command was applied. */
 void member_upgrade_apply(struct member *m, const struct command *command, uint64_t index);
-/* Closes the links to peers whose release does not support the cluster version that the data
- * directory requires. */
+/* The cluster version that a peer must support. */
+uint32_t member_upgrade_required(const struct member *m);
+/* Closes the links to peers that do not support it, and on the leader proposes a migration. */
 void member_upgrade_tick(struct member *m);
 /* ERR_STATE: commands of this kind need a higher cluster version. */
 MUST_CHECK enum err_code member_upgrade_allows(const struct member *m, enum command_kind kind,
@@ -39,11 +47,13 @@ MUST_CHECK enum err_code member_upgrade_allows(const struct member *m, enum comm
 /* On the leader of a forming cluster, proposes the highest version that all initial members
  * support. Returns false if it cannot decide yet. */
 bool member_upgrade_new_cluster(struct member *m);
-/* On a standalone node after the replay, proposes the cluster version that the data directory
- * requires. A new directory gets that version when it is created, and its WAL level here. */
+/* On a standalone node after the replay, proposes member_upgrade_required().
+ * A new directory gets that version when it is created, and its WAL level here. */
 void member_upgrade_standalone(struct member *m);
-/* Whether the proposal of member_upgrade_standalone() is pending. Clients wait meanwhile, so that a
- * new node never serves at version 1. */
+/* Whether the state is below the versions that this program serves, or the proposal of
+ * member_upgrade_standalone() is pending. Clients wait meanwhile. */
 bool member_upgrade_is_starting(const struct member *m);
+/* Whether the reason for that is the data of an older release. */
+bool member_upgrade_is_migrating(const struct member *m);
 
 #endif

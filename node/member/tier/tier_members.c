@@ -7,7 +7,6 @@
 #include "node/member/member_current.h"
 #include "node/member/member_internal.h"
 #include "node/member/tier/tier_mover.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/peer/v1/peer.fields.h"
 
 enum { LEADER_SILENT_MS = 10 * MEMBER_PROGRESS_MS };
@@ -81,8 +80,7 @@ void tier_members_send_report(struct member *m)
         tier_report_encode(&t->report, &message);
         for (size_t i = 0; i < m->peers.count; i++) {
             const struct peer *p = &m->peers.items[i];
-            if (p->connected && p->cluster_id == member_hard(m)->cluster_id &&
-                p->cluster_version_max >= CLUSTER_VERSION_3) {
+            if (p->connected && p->cluster_id == member_hard(m)->cluster_id) {
                 member_send_bytes(m, p->id, PB_PEER_MESSAGE_TIER_REPORT, buf_bytes(&message));
             }
         }

@@ -6,7 +6,6 @@
 #include "node/member/member_access.h"
 #include "node/member/member_internal.h"
 #include "node/member/tier/tier_mover.h"
-#include "proto/cluster_version.h"
 
 enum request_kind { REQUEST_MOVE = 1, REQUEST_DISMISS };
 
@@ -73,11 +72,6 @@ static void ask(struct member *m, enum request_kind kind, uint64_t claim, struct
     member_start_request(m, r);
     if (m->state != MEMBER_RUNNING || member_is_leader(m)) {
         serve(m, kind, claim, r);
-        return;
-    }
-    if (m->upgrade.version < CLUSTER_VERSION_3) {
-        member_reply_error(r, ERR_STATE,
-                           "tiering needs cluster version 3; run 'tidemark upgrade finalize'");
         return;
     }
     struct buf request = {0};

@@ -8,7 +8,6 @@
 
 #include "base/text/ascii.h"
 #include "node/service/service_internal.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/tidemark/v1/users.fields.h"
 #include "tsdb/access/access_change.h"
@@ -175,10 +174,6 @@ static void settle_grant(struct user_call *u)
         (void)err_set(&u->err, ERR_INVALID, "ADMIN takes no other privilege and no database");
     } else if (u->names_backup && has_more) {
         (void)err_set(&u->err, ERR_INVALID, "BACKUP takes no other privilege and no database");
-    } else if (u->names_backup &&
-               member_status(u->call.member).cluster_version < CLUSTER_VERSION_4) {
-        (void)cluster_version_refuse(&u->err, ERR_INVALID, CLUSTER_VERSION_4,
-                                     "the privilege backup");
     } else if (u->names_backup) {
         c->operation = c->operation == ACCESS_GRANT ? ACCESS_GRANT_BACKUP : ACCESS_REVOKE_BACKUP;
     } else if (c->admin) {

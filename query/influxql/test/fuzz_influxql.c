@@ -42,7 +42,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         {"user", "tester"}, {"database", "d"}, {"statement_timeout", "200"}};
     static const enum influxql_sender sender = INFLUXQL_WITH_POST;
     struct session_fixture f;
-    session_node_open_at(&f.node, 3);
+    session_node_open(&f.node);
     f.node.tick_ms = 1;
     f.node.pool.limit = (size_t)8 * LIMIT_MIB;
     session_connect_with(&f.client, &f.node, startup, SQL_COUNT(startup));

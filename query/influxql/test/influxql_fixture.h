@@ -21,7 +21,7 @@
 
 static inline void influxql_fixture_open(struct session_fixture *f)
 {
-    session_node_open_at(&f->node, 3);
+    session_node_open(&f->node);
     session_connect(&f->client, &f->node);
     EXPECT(sql_session_query(
         f->client.session,

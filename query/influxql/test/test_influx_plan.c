@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "proto/cluster_version.h"
 #include "proto/command.h"
 #include "proto/wire.h"
 #include "testkit/test.h"
@@ -12,10 +13,10 @@ enum { DAY_MS = 86400 * 1000 };
 static struct err err;
 static char result[1024];
 
-static struct catalog *catalog_at(uint32_t version)
+static struct catalog *new_catalog(void)
 {
     struct catalog *first = catalog_new();
-    struct catalog *c = catalog_with_cluster_version(first, version);
+    struct catalog *c = catalog_with_cluster_version(first, CLUSTER_VERSION_MAX);
     catalog_unref(first);
     return c;
 }
@@ -66,7 +67,7 @@ static void create_table(struct catalog **c, const char *name, uint64_t retentio
 
 TEST(influx_plan, with_duration_never_changes_an_existing_database)
 {
-    struct catalog *c = catalog_at(2);
+    struct catalog *c = new_catalog();
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 90m NAME brief"));
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 1h"));
     EXPECT_CONTAINS(result, "keeps its retention");
@@ -77,7 +78,7 @@ TEST(influx_plan, with_duration_never_changes_an_existing_database)
 
 TEST(influx_plan, only_altering_a_policy_reaches_the_tables_that_have_it)
 {
-    struct catalog *c = catalog_at(2);
+    struct catalog *c = new_catalog();
     EXPECT_OK(run(&c, "CREATE DATABASE d"));
     create_table(&c, "a_before", 0);
     EXPECT_OK(run(&c, "CREATE RETENTION POLICY week ON d DURATION 7d REPLICATION 1 DEFAULT"));
@@ -98,7 +99,7 @@ TEST(influx_plan, only_altering_a_policy_reaches_the_tables_that_have_it)
 
 TEST(influx_plan, a_second_policy_is_refused_if_its_rows_would_expire_early)
 {
-    struct catalog *c = catalog_at(2);
+    struct catalog *c = new_catalog();
     EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION 1d"));
     EXPECT_OK(run(&c, "CREATE RETENTION POLICY p ON d DURATION 1h REPLICATION 1"));
     EXPECT_CONTAINS(result, "separate_policies");
@@ -110,20 +111,10 @@ TEST(influx_plan, a_second_policy_is_refused_if_its_rows_would_expire_early)
     catalog_unref(c);
 }
 
-TEST(influx_plan, a_retention_needs_version_2)
-{
-    struct catalog *c = catalog_at(1);
-    EXPECT_ERR(run(&c, "CREATE DATABASE d WITH DURATION 1h"), ERR_INVALID);
-    EXPECT_CONTAINS(err.text, "tidemark upgrade finalize");
-    EXPECT_OK(run(&c, "CREATE DATABASE d WITH DURATION INF NAME p"));
-    EXPECT_ERR(run(&c, "ALTER RETENTION POLICY autogen ON d DURATION 1h"), ERR_INVALID);
-    catalog_unref(c);
-}
-
 /* ERR_FULL would become 503, which clients retry for ever. */
 TEST(influx_plan, one_database_too_many_is_refused_for_good)
 {
-    struct catalog *c = catalog_at(1);
+    struct catalog *c = new_catalog();
     for (int i = 0; i < LIMIT_DATABASES_MAX; i++) {
         char statement[40];
         (void)snprintf(statement, sizeof statement, "CREATE DATABASE d%d", i);

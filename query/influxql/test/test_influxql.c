@@ -67,13 +67,3 @@ TEST(influxql, show_follows_influxdb_for_unknown_names)
     EXPECT_INFLUXQL_HAS(&f, "SHOW TAG FROM cpu", "found FROM, expected KEYS, VALUES");
     session_fixture_close(&f);
 }
-
-TEST(influxql, separate_policies_need_cluster_version_5)
-{
-    struct session_fixture f;
-    session_node_open_at(&f.node, 4);
-    session_connect(&f.client, &f.node);
-    EXPECT_CONTAINS(session_run(&f.client, "ALTER DATABASE d SET separate_policies = on"), "55000");
-    EXPECT_CONTAINS(session_run(&f.client, "ALTER DATABASE d SET policy_of = 'e/p'"), "55000");
-    session_fixture_close(&f);
-}

@@ -7,7 +7,7 @@
 
 static void open_expired(struct session_fixture *f, const char *more)
 {
-    session_node_open_at(&f->node, 5);
+    session_node_open(&f->node);
     session_connect(&f->client, &f->node);
     PREPARE(&f->client,
             "CREATE TABLE cpu (ts timestamptz, host text, f float8, PRIMARY KEY (ts, host))");

@@ -83,7 +83,7 @@ __attribute__((constructor)) static void promql_fixture_register(void)
 UNUSED_OK static void promql_fixture_open(struct promql_fixture *f)
 {
     *f = (struct promql_fixture){.client = &f->session.client};
-    session_node_open_at(&f->session.node, CLUSTER_VERSION_3);
+    session_node_open(&f->session.node);
     session_connect(f->client, &f->session.node);
     promql_prepare(f, bytes_str(promql_tables));
     promql_prepare(f, bytes_str(promql_floats));

@@ -16,7 +16,7 @@
 static struct session_client *open_kept(struct promql_fixture *f)
 {
     *f = (struct promql_fixture){0};
-    f->client = tables_fixture_open_at(&f->session, 5);
+    f->client = session_fixture_open(&f->session);
     PREPARE(f->client, promql_tables);
     PREPARE(f->client, promql_floats);
     promql_add_histograms(f);

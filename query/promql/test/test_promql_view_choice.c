@@ -16,7 +16,7 @@
 static struct session_client *open_day(struct promql_fixture *f)
 {
     *f = (struct promql_fixture){0};
-    f->client = tables_fixture_open_at(&f->session, 4);
+    f->client = session_fixture_open(&f->session);
     PREPARE(f->client, promql_tables);
     PREPARE(f->client,
             "INSERT INTO samples (labels, time, value, __name__) "

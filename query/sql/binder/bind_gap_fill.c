@@ -105,7 +105,7 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     }
     /* Inside views, buckets over dates stay timestamps, as in release 0.3.0. Views that it stored
      * or dumped cannot be distinguished from newer views. */
-    bool keeps_timestamp = b->rules.fills_timestamps || b->view_count > 0;
+    bool keeps_timestamp = b->view_count > 0;
     if (type == SQL_DATE && (keeps_timestamp || !gaps->bounded_by_where || !fits_dates(args))) {
         type = SQL_TIMESTAMP;
     }
@@ -131,7 +131,6 @@ static struct sql_expr *bind_bucket(struct sql_binder *b, const struct sql_gaps 
     }
     struct sql_expr *bucket = sql_call_new(b->program, &sql_gap_date_function, SQL_DATE, list);
     bucket->position = position;
-    b->has_date_gaps = true;
     return bucket;
 }
 

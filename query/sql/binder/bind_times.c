@@ -144,23 +144,10 @@ static struct sql_expr *or_default(struct sql_binder *b, struct sql_expr *e, uni
                         sql_list_of(b->program, e, fallback));
 }
 
-/* Whether the call may extract a time-of-day field from a date. Such a call binds, but fails at run
- * time. */
-static bool may_extract_time_of_date(const struct sql_expr *call)
-{
-    if (!sql_is_call(call, "extract") || sql_expr_at(call->args, 1)->type != SQL_DATE) {
-        return false;
-    }
-    const struct sql_expr *unit = call->args.items[0];
-    return unit->kind != SQL_EXPR_CONSTANT ||
-           (!unit->constant.null && sql_time_unit_of(*unit->constant.value.text) < SQL_UNIT_DAY);
-}
-
 void sql_adjust_time_call(struct sql_binder *b, struct sql_expr **call)
 {
     enum { ORIGIN = 3, OFFSET, ARGUMENTS };
     b->has_nanoseconds |= sql_is_call(*call, "epoch_ns");
-    b->needs_time_of_gaps |= may_extract_time_of_date(*call);
     if (!sql_is_call(*call, "time_bucket") || (*call)->args.count != ARGUMENTS) {
         return;
     }

@@ -78,8 +78,7 @@ struct sql_scope {
 /* Choices that depend on the whole statement. A first binding pass determines them, and a second
  * pass applies them. */
 struct sql_rules {
-    bool fills_timestamps; /* time_bucket_gapfill() of a date gives a timestamp */
-    bool rounds_casts;     /* a time is rounded to microseconds as soon as it is read from a text */
+    bool rounds_casts; /* a time is rounded to microseconds as soon as it is read from a text */
 };
 
 struct sql_binder {
@@ -111,9 +110,7 @@ struct sql_binder {
     bool has_mutable_constant; /* some constant is the result of a cast that is not immutable */
     /* Casts must round too; rounding 'times' after binding is not enough. */
     bool has_casts_to_round;
-    bool has_date_gaps;      /* a call of time_bucket_gapfill() gives a date */
-    bool needs_time_of_gaps; /* the query may extract a time of day from a gap-filled date */
-    uint32_t marker_count;   /* columns that sql_padding_marker() has added */
+    uint32_t marker_count; /* columns that sql_padding_marker() has added */
     struct sql_rules rules;
 };
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The comments of a constraint and of its index, which share one stored text.
  *
- * From cluster version 6 on, the comment of a key's index follows that of the key, after the byte
- * 0xff. No comment has that byte, because it is not valid UTF-8. */
+ * The comment of a key's index follows that of the key, after the byte 0xff. No comment has that
+ * byte, because it is not valid UTF-8. */
 #ifndef TIDEMARK_SQL_CATALOG_KEY_COMMENTS_H
 #define TIDEMARK_SQL_CATALOG_KEY_COMMENTS_H
 

@@ -19,8 +19,7 @@ enum sql_activity_action {
     SQL_ACTIVITY_CANCEL,
     SQL_ACTIVITY_TERMINATE,
     SQL_ACTIVITY_STATEMENTS,
-    /* The response is this action as a u8, then write_account_encode(). That byte tells an empty
-     * account from the empty response of release 0.4.0. */
+    /* The response is this action as a u8, then write_account_encode(). */
     SQL_ACTIVITY_WRITE_ACCOUNT,
     SQL_ACTIVITY_ALERTS, /* see node/alerts/alert_report.h; the asking node responds too */
     SQL_ACTIVITY_KEPT,   /* the response is that of kept_list_encode() */

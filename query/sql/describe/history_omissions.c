@@ -2,7 +2,6 @@
 /* Finds and names the columns for which history lacks aggregates or groups. */
 #include "sql/describe/history_omissions.h"
 
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "tsdb/catalog/catalog.h"
@@ -21,25 +20,22 @@ static bool may_name_device(enum sql_type type)
            type == SQL_UUID || type == SQL_INET;
 }
 
-static bool has_omission(const struct sql_arena *a, const struct table *t, size_t place,
-                         enum history_omission omission)
+static bool has_omission(const struct table *t, size_t place, enum history_omission omission)
 {
     if (t->columns[place].declared.lacks_history) {
         return omission == OMISSION_EXCEPTED;
     }
     struct sql_stored_type s = sql_stored_type_of(t, table_column_index(place));
     if (omission == OMISSION_SUMS) {
-        return s.type == SQL_INTERVAL ||
-               (s.type == SQL_NUMERIC && value_is_long(s.stored) &&
-                catalog_cluster_version(a->context->catalog) < CLUSTER_VERSION_6);
+        return s.type == SQL_INTERVAL;
     }
     return omission == OMISSION_GROUPS && table_traits(t)->keeps_equal_times && t->tag_count == 0 &&
            may_name_device(s.type);
 }
 
 /* A column keeps its id when it is renamed, and its name when the table is rewritten. */
-static bool had_omission(const struct sql_arena *a, const struct table *known,
-                         const struct table *t, size_t place, enum history_omission omission)
+static bool had_omission(const struct table *known, const struct table *t, size_t place,
+                         enum history_omission omission)
 {
     if (known == NULL || !table_has_history(known)) {
         return false;
@@ -47,7 +43,7 @@ static bool had_omission(const struct sql_arena *a, const struct table *known,
     const struct column *c = &t->columns[place];
     size_t old = known->id == t->id ? table_place_of_id(known, c->id)
                                     : table_find_column(known, bytes_str(c->name), 0);
-    return old != SIZE_MAX && has_omission(a, known, old, omission);
+    return old != SIZE_MAX && has_omission(known, old, omission);
 }
 
 static struct sql_list omitted_columns(struct sql_arena *a, const struct table *t,
@@ -55,7 +51,7 @@ static struct sql_list omitted_columns(struct sql_arena *a, const struct table *
 {
     struct sql_list names = {0};
     for (size_t i = 1; table_has_history(t) && i < t->column_count; i++) {
-        if (has_omission(a, t, i, omission) && !had_omission(a, known, t, i, omission)) {
+        if (has_omission(t, i, omission) && !had_omission(known, t, i, omission)) {
             sql_names_add(a, &names, t->columns[i].name);
         }
     }

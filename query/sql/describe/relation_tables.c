@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The tables of pg_catalog that describe databases, relations, columns and comments. */
 #include "base/text/duration.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_hidden_tables.h"
@@ -41,8 +40,7 @@ static void fill_database_settings(struct sql_row *r)
         const char *keep = keep_text_of_database(r->arena, d);
         if (keep != NULL) {
             sql_names_add(r->arena, &items, sql_printf(r->arena, KEEP_SETTING "=%s", keep));
-        } else if (d != NULL && d->retention_ms > 0 &&
-                   catalog_cluster_version(r->context->catalog) >= CLUSTER_VERSION_5) {
+        } else if (d != NULL && d->retention_ms > 0) {
             /* Restored as a KEEP, this default would begin to cover hypertables. */
             char period[DURATION_TEXT_SIZE];
             sql_names_add(

@@ -182,7 +182,6 @@ const char *sql_describe_start_offset(struct sql_arena *a, const struct table *t
 struct sql_list sql_describe_options(struct sql_arena *a, const struct table *t)
 {
     struct sql_list options = {0};
-    /* The retention is first, where programs written for release 0.2.0 find it. */
     if (t->retention_ms > 0) {
         char duration[DURATION_TEXT_SIZE];
         add_option(a, &options, "retentions", bytes_str(duration_print(t->retention_ms, duration)));

@@ -9,7 +9,6 @@
 #include "base/hash.h"
 #include "base/index_map.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "sql/constraints/index_condition.h"
 #include "sql/core/sql_stop.h"
 #include "sql/dml/row_editor.h"
@@ -181,35 +180,6 @@ static bool update_tags(struct sql_upsert *u, struct row_key key, uint64_t row)
     return ok;
 }
 
-/* Whether a plain write of the updated row would keep stored values, because of the dedup rule
- * 'discard' or 'merge'. */
-static bool shows_through(const struct sql_upsert *u)
-{
-    bool changes = false;
-    bool clears = false;
-    for (size_t i = 1; i < u->table->column_count; i++) {
-        struct stored_index index = table_column_index(i);
-        changes = changes || !is_unchanged(u, index);
-        clears = clears || (datum_at(u->updated, index)->null && !datum_at(u->stored, index)->null);
-    }
-    const struct tsdb_view *view = u->execution->view;
-    return (changes && row_lookup_may_use_rule(view, u->table, DEDUP_DISCARD)) ||
-           (clears && row_lookup_may_use_rule(view, u->table, DEDUP_MERGE));
-}
-
-/* Updates a row by a plain write. RETURNING gets that row by itself, so that xmax is right. */
-static bool overwrite_row(struct sql_upsert *u)
-{
-    struct sql_statement_run *s = u->execution->transaction->statement;
-    bool returns = sql_returns_rows(u->execution);
-    bool ok = !returns || sql_row_writer_finish(u->writer);
-    s->overwrites_rows = true;
-    ok = ok && sql_write_full_row(u->writer, &u->plan->all, u->updated) &&
-         (!returns || sql_row_writer_finish(u->writer));
-    s->overwrites_rows = false;
-    return ok;
-}
-
 static bool update_row(struct sql_upsert *u, struct row_key key, uint64_t row,
                        const struct found_row *found)
 {
@@ -217,11 +187,7 @@ static bool update_row(struct sql_upsert *u, struct row_key key, uint64_t row,
     if (!evaluate(u)) {
         return !sql_failed(u->execution->context);
     }
-    /* Cluster version 1 can commit only plain writes. */
-    bool writes = catalog_cluster_version(u->execution->context->catalog) < CLUSTER_VERSION_2 &&
-                  !shows_through(u);
-    return update_tags(u, key, row) &&
-           (writes ? overwrite_row(u) : sql_row_editor_put(u->editor, &u->stored, &u->updated));
+    return update_tags(u, key, row) && sql_row_editor_put(u->editor, &u->stored, &u->updated);
 }
 
 /* --- requests --- */

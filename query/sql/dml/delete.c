@@ -6,7 +6,6 @@
  * series. Many rows then become one delete step, which names only the series and the range. The
  * range of a series ends at the last row that the statement has seen, so it spares rows that others
  * append meanwhile. Many ended series get a second step, which names their ids. */
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
@@ -280,16 +279,13 @@ static void delete_rows(struct sql_execution *x, const struct delete_plan *plan)
         x->row_count = sql_run_edit(x, plan->rows);
         return;
     }
-    /* The only delete that cluster version 1 can commit is a range of all series. */
-    bool is_version_1 = catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_2;
     struct selection s = {.change = {.first = INT64_MAX, .last = INT64_MIN}};
     s.by_id = s.change;
     s.change.all_series =
-        plan->in_total != NULL &&
-        (is_version_1 || series_set_total(plan->table->series) > LISTED_SERIES_MAX);
+        plan->in_total != NULL && series_set_total(plan->table->series) > LISTED_SERIES_MAX;
     find_range(x, s.change.all_series ? plan->in_total : by_series, &s);
     x->row_count = sql_failed(x->context) ? 0 : s.change.row_count + s.by_id.row_count;
-    if (x->row_count > 0 && (is_version_1 || prefers_ranges(x, &s))) {
+    if (x->row_count > 0 && prefers_ranges(x, &s)) {
         add_steps(x, &s);
     } else if (x->row_count > 0) {
         x->row_count = sql_run_edit(x, plan->rows);
@@ -316,10 +312,7 @@ static void run_delete(struct sql_execution *x)
     x->transaction->now.is_wide |=
         !table_is_temporary(plan->table) &&
         (d->where == NULL ? x->row_count > 0 : plan->by_series != NULL && x->row_count > 1);
-    x->transaction->now.deletes_by_tag |=
-        plan->reads_changing_tag &&
-        (x->transaction->state == SQL_BLOCK ||
-         catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6);
+    x->transaction->now.deletes_by_tag |= plan->reads_changing_tag;
     if (plan->frozen != NULL) {
         sql_settle_deleted_buckets(x, plan->frozen, is_purge);
     }

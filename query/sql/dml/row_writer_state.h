@@ -31,9 +31,8 @@ struct sql_row_writer {
     size_t request_rows_max; /* 0: only the size ends a request */
     const struct sql_targets *targets;
     const struct table *table;
-    uint32_t cluster_version; /* 0: unknown */
-    const char *missing;      /* a NOT NULL column that is not among the targets, or NULL */
-    int64_t time_unit;        /* in nanoseconds */
+    const char *missing; /* a NOT NULL column that is not among the targets, or NULL */
+    int64_t time_unit;   /* in nanoseconds */
     uint64_t row_total;
     uint64_t size_total;
     struct sql_arena scratch;

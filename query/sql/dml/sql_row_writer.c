@@ -7,6 +7,7 @@
 #include "base/fast_path.h"
 #include "base/mem.h"
 #include "base/suggestion.h"
+#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "sql/access/sql_rights.h"
 #include "sql/binder/binder.h"
@@ -190,7 +191,6 @@ struct sql_row_writer *sql_row_writer_open(struct sql_context *c, struct sql_tra
     w->transaction = t;
     w->targets = targets;
     w->table = table;
-    w->cluster_version = c->catalog != NULL ? catalog_cluster_version(c->catalog) : 0;
     w->time_unit = table->precision == 3 ? 1000000 : (table->precision == 6 ? 1000 : 1);
     w->scratch.context = c;
     write_builder_init(&w->request, targets->count);
@@ -251,7 +251,7 @@ static uint64_t memory_size(const struct sql_row_writer *w)
 {
     size_t columns = w->table->column_count;
     if (w->taker == NULL) { /* a taker may add the other columns */
-        columns = memtable_charged_columns(w->cluster_version, columns, w->request.column_count);
+        columns = memtable_charged_columns(CLUSTER_VERSION_MIN, columns, w->request.column_count);
     }
     return memtable_write_size(columns, w->request.series_count, w->request.row_count);
 }

@@ -77,7 +77,7 @@ static void convert(struct sql_execution *x, const struct table *t, const struct
                  t->name);
         return;
     }
-    if (!sql_relations_are_available(x->context, "a hypertable") || !table_draft_change(&d, x, t)) {
+    if (!table_draft_change(&d, x, t)) {
         return;
     }
     if (call->column != NULL) {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Turns draft table definitions into hypertables, and chooses their primary tags. */
-#include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 #include "sql/statements/keep_clause.h"
 #include "tsdb/catalog/history.h"
@@ -28,22 +27,13 @@ static bool may_be_tag(const struct sql_stored_type *s)
 static bool check_time_type(struct sql_context *c, const char *name,
                             const struct sql_stored_type *s)
 {
-    struct err e;
-    if (s->stored == VALUE_TIMESTAMP) {
-        return true;
-    }
-    if (s->type != SQL_DATE && !sql_type_is_integer(s->type)) {
+    if (s->stored != VALUE_TIMESTAMP && s->type != SQL_DATE && !sql_type_is_integer(s->type)) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
                  "the time column \"%s\" of a hypertable cannot be of type %s", name,
                  sql_type_name(s->type));
         sql_hint(c, "Convert it to timestamptz, timestamp, date or an integer type with ALTER "
                     "COLUMN ... TYPE.");
         return false;
-    }
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4,
-                                     "a hypertable with a time of type %s", sql_type_name(s->type));
-        return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
     return true;
 }

@@ -6,7 +6,6 @@
  * its next run is the start of the retention. A paused retention starts at the end of time. */
 #include <inttypes.h>
 
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/functions/sql_cast.h"
@@ -214,14 +213,6 @@ static void change_retention(struct sql_execution *x, const struct job *j,
                              const struct job_change *change)
 {
     const struct table *t = j->table;
-    struct err e;
-    if (j->start_ms > 0 && catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_4) {
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4,
-                                     "pausing or postponing a retention");
-        sql_fail_with(x->context, &e);
-        sql_hint(x->context, "Until then, remove_retention_policy() keeps the rows.");
-        return;
-    }
     if (change->start_ms > 0 && change->start_ms != j->start_ms) {
         sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
                            "a paused retention keeps no next_start. Give it again together with "

@@ -33,7 +33,7 @@ void set_retention(struct sql_execution *x, const struct table *t, uint64_t ms, 
         return;
     }
     d.table->retention_ms = ms;
-    retention_start_apply_policy(&d, start_ms);
+    d.table->retention_start_ms = start_ms;
     if (table_is_rollup(t)) {
         put_view_retention(&d);
     } else {

@@ -3,7 +3,6 @@
  * definition. */
 #include "sql/hypertables/retention_start.h"
 
-#include "proto/cluster_version.h"
 #include "sql/session/sql_figures.h"
 #include "sql/types/sql_time.h"
 
@@ -20,42 +19,17 @@ uint64_t retention_start_of_time(const struct sql_context *c, int64_t time)
     return (uint64_t)((nanos + MS_NANOS - 1) / MS_NANOS);
 }
 
-static bool can_be_stored(const struct sql_context *c, uint64_t start_ms)
-{
-    return start_ms == 0 || catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4;
-}
-
 uint64_t retention_start_of_argument(struct sql_call *call, size_t index)
 {
     union sql_value time;
-    if (argument_try_as(call, index, SQL_TIMESTAMPTZ, &time)) {
-        return retention_start_of_time(call->context, time.integer);
-    }
-    if (argument_is_given(call, index) && !sql_failed(call->context)) {
-        sql_session_notice(table_call_execution(call)->session, "WARNING", SQLSTATE_WARNING,
-                           "initial_start is not a timestamptz, so rows expire from now on. To "
-                           "keep them, call remove_retention_policy() at once");
-    }
-    return 0;
-}
-
-void retention_start_apply_policy(struct table_draft *d, uint64_t start_ms)
-{
-    if (can_be_stored(d->x->context, start_ms)) {
-        d->table->retention_start_ms = start_ms;
-        return;
-    }
-    sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING,
-                       "initial_start needs cluster version 4, so the rows of \"%.63s\" expire "
-                       "from now on. To keep them, call remove_retention_policy() at once, and add "
-                       "the policy again after `tidemark upgrade finalize`",
-                       d->table->name);
+    return argument_is_given(call, index) && argument_as(call, index, SQL_TIMESTAMPTZ, &time)
+               ? retention_start_of_time(call->context, time.integer)
+               : 0;
 }
 
 void retention_start_apply_option(struct table_draft *d, const char *value)
 {
     struct sql_context *c = d->x->context;
-    struct err e;
     if (value == NULL || sql_failed(c)) {
         return;
     }
@@ -65,9 +39,6 @@ void retention_start_apply_option(struct table_draft *d, const char *value)
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "retention_start needs a retention, and \"%s\" has none", d->table->name);
         sql_hint(c, "Add the option retentions.");
-    } else if (!can_be_stored(c, start_ms)) {
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "retention_start");
-        sql_fail_with(c, &e);
     } else {
         d->table->retention_start_ms = start_ms;
     }

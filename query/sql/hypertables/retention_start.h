@@ -3,9 +3,7 @@
  * (tsdb/catalog/table.h).
  *
  * It comes from the argument initial_start of add_retention_policy(), or from the option
- * retention_start, which dumps and exports write. A time that has passed is not stored. A future
- * time needs cluster version 4. Release 0.3.0 accepts the argument with any value, so a value that
- * is an error for the option is only a warning for the argument. */
+ * retention_start, which dumps and exports write. A time that has passed is not stored. */
 #ifndef TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
 #define TIDEMARK_SQL_HYPERTABLES_RETENTION_START_H
 
@@ -15,9 +13,8 @@
  * once. */
 uint64_t retention_start_of_time(const struct sql_context *c, int64_t time);
 uint64_t retention_start_of_argument(struct sql_call *call, size_t index);
-/* Both store the retention start in the draft, whose retention must already be set. A NULL option
- * value changes nothing. */
-void retention_start_apply_policy(struct table_draft *d, uint64_t start_ms);
+/* Stores the retention start in the draft, whose retention must already be set. A NULL value changes
+ * nothing. */
 void retention_start_apply_option(struct table_draft *d, const char *value);
 
 #endif

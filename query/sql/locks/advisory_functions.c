@@ -74,8 +74,7 @@ static bool unlock_key(struct sql_call *call)
     return sql_return_integer(call, released);
 }
 
-/* pg_advisory_unlock_all(). Connection pools call it when a connection is returned, so it must work
- * at every cluster version. */
+/* pg_advisory_unlock_all(). Connection pools call it when a connection is returned. */
 static bool unlock_all(struct sql_call *call)
 {
     struct sql_transaction *t = sql_context_transaction(call->context);

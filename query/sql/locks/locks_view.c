@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* pg_locks, from the leader's list of all locks. */
 #include "locks/lock_list.h"
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/core/sql_guard.h"
@@ -87,8 +86,7 @@ static void fill_locks(struct sql_row *r)
 {
     struct sql_context *c = r->context;
     const struct sql_settings *s = c->settings;
-    if (s->backend == NULL || s->backend->locks == NULL ||
-        catalog_cluster_version(c->catalog) < CLUSTER_VERSION_3) {
+    if (s->backend == NULL || s->backend->locks == NULL) {
         return;
     }
     struct sql_list sessions = {0};

@@ -10,7 +10,6 @@
 #include "base/check.h"
 #include "base/mem.h"
 #include "locks/lock_map.h"
-#include "proto/cluster_version.h"
 #include "sql/core/sql_guard.h"
 #include "sql/locks/sql_lock_backend.h"
 #include "sql/session/sql_trial.h"
@@ -36,7 +35,6 @@ struct sql_locks {
     const struct sql_backend *backend;
     struct sql_activity *activity;
     uint64_t timeout_ms;
-    bool is_supported; /* the cluster version was seen to be high enough */
 
     uint64_t lease;   /* 0: the session uses no lease */
     bool keeps_lease; /* keep the lease until the transaction ends, even without a lock */
@@ -242,35 +240,6 @@ void sql_locks_give_up_lease(struct sql_locks *l)
 
 /* --- errors --- */
 
-static bool is_version_3(const struct sql_backend *b)
-{
-    struct catalog *catalog = b->catalog(b->self);
-    bool is = catalog_cluster_version(catalog) >= CLUSTER_VERSION_3;
-    catalog_unref(catalog);
-    return is;
-}
-
-static bool check_supported(struct sql_locks *l, struct sql_context *c)
-{
-    const struct sql_backend *b = l->backend;
-    struct tsdb_view *view = NULL;
-    struct err e;
-    if (b->locks == NULL) {
-        return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "locks are not available here");
-    }
-    if (l->is_supported || is_version_3(b)) {
-        l->is_supported = true;
-        return true;
-    }
-    /* Catch up and check again, because another node may just have acknowledged the upgrade. */
-    if (b->pin(b->self, false, &view, &e) != ERR_OK) {
-        return sql_fail_with(c, &e);
-    }
-    b->unpin(b->self, view);
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_3, "a lock");
-    return is_version_3(b) || sql_fail_with(c, &e);
-}
-
 static const char *describe(struct lock lock, const char *table, char dst[SUBJECT_SIZE])
 {
     const char *part = lock.space == LOCK_SPACE_ROW   ? "row in "
@@ -371,8 +340,8 @@ bool sql_locks_check(struct sql_locks *l, struct sql_context *c)
 static bool ask_leader(struct sql_locks *l, struct sql_context *c, struct lock_request request,
                        const char *table)
 {
-    if (!check_supported(l, c)) {
-        return false;
+    if (l->backend->locks == NULL) {
+        return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "locks are not available here");
     }
     if (l->held.count + request.count > LOCK_LIMIT_SESSION) {
         return fail_full(c, "one session", LOCK_LIMIT_SESSION);

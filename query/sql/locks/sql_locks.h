@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The locks of one session (cluster version 3). Get them with sql_transaction_locks().
+/* The locks of one session. Get them with sql_transaction_locks().
  *
  * A lock lasts until its transaction ends, or until a rollback to an earlier savepoint. An advisory
  * lock may instead last until it is unlocked. The transaction makes those releases.
@@ -42,7 +42,7 @@ void sql_locks_set_timeout(struct sql_locks *l, uint64_t timeout_ms);
  *
  * After an error the call has taken nothing. 55P03: LOCK_NOWAIT or lock_timeout. 40P01: a deadlock.
  * 40001: the lease is lost. 57014: the statement was canceled. 53200 and 54000: the limits of
- * locks/lock.h. 55000: the cluster version is below 3. 57P03: there is no leader. */
+ * locks/lock.h. 57P03: there is no leader. */
 bool sql_locks_acquire(struct sql_locks *l, struct sql_context *c,
                        const struct lock_request *request, const char *table, uint64_t *index);
 /* Waits until this node has applied the commits of the earlier holders of the session's locks. For

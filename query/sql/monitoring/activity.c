@@ -194,7 +194,7 @@ static bool next_response(struct sql_arena *a, struct peer_responses *all,
     struct cursor records = cursor_of(cursor_blob(in));
     if (all->action == SQL_ACTIVITY_WRITE_ACCOUNT && out->failure[0] == 0 &&
         cursor_u8(&records) != SQL_ACTIVITY_WRITE_ACCOUNT) {
-        out->failure = "it keeps none before release 0.5.0";
+        out->failure = "its response is malformed";
         return true;
     }
     void *record;

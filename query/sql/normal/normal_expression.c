@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The normal form of names, literals, casts and predicates. */
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/functions/summaries/sql_summary.h"
@@ -397,34 +396,6 @@ static void normal_parts(struct sql_normalizer *n, struct sql_node *node)
     }
 }
 
-void sql_normal_need_version_5(struct sql_normalizer *n, uint32_t position, const char *what)
-{
-    struct sql_context *c = context_of(n);
-    if (c->catalog != NULL && catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "%s", what);
-        sql_fail_at(c, position, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
-    }
-}
-
-/* The list omits the functions that take or return a type of version 5. */
-void sql_normal_check_version(struct sql_normalizer *n, const struct sql_node *node,
-                              const struct sql_expr *value)
-{
-    static const char *const functions[] = {"accept_clock", "interpolated_delta",
-                                            "interpolated_rate", "pg_export_snapshot",
-                                            "test_receiver"};
-    for (size_t i = 0; node->kind == SQL_NODE_CALL && i < SQL_COUNT(functions); i++) {
-        if (strcmp(node->text, functions[i]) == 0) {
-            sql_normal_need_version_5(n, node->position, "this function in a view or table");
-        }
-    }
-    if (value != NULL && (sql_type_info(value->type) == sql_type_info(SQL_TID) ||
-                          sql_summary_version(value->type) == CLUSTER_VERSION_5)) {
-        sql_normal_need_version_5(n, node->position, "a value of this type in a view or table");
-    }
-}
-
 static struct sql_node *normal_value(struct sql_normalizer *n, struct sql_node *node)
 {
     const struct sql_note *note = note_of(n, node);
@@ -469,7 +440,6 @@ static struct sql_node *normal(struct sql_normalizer *n, struct sql_node *node, 
     }
     const struct sql_note *note = note_of(n, node);
     const struct sql_expr *converted = typed_literal(note);
-    sql_normal_check_version(n, node, node->kind == SQL_NODE_STRING ? converted : note->value);
     if (node->kind == SQL_NODE_STRING || (node->kind == SQL_NODE_NULL && !n->is_of_table)) {
         return converted != NULL ? constant_node(n, node, converted) : node;
     }

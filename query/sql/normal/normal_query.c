@@ -54,9 +54,6 @@ static const char *name_item(struct sql_normalizer *n, struct sql_from *from,
         from->table = (struct sql_table_name){.schema = "public", .name = name};
         from->column_aliases = (struct sql_list){0};
     } else if (r->virtual != NULL) {
-        if (strcmp(r->virtual->name, "tidemark_write_account") == 0) {
-            sql_normal_need_version_5(n, from->table.position, "a view of this relation");
-        }
         from->table = (struct sql_table_name){.schema = sql_virtual_schema(r->virtual),
                                               .name = r->virtual->name};
     } else if (from->kind == SQL_FROM_FUNCTION) {
@@ -112,10 +109,8 @@ static void normal_from(struct sql_normalizer *n, struct sql_from *from)
     if (from->kind == SQL_FROM_SUBQUERY) {
         sql_normal_select(n, from->select, true);
     } else if (from->kind == SQL_FROM_FUNCTION) {
-        sql_normal_check_version(n, from->function, NULL);
         sql_normal_nodes(n, from->function->args);
     } else if (from->sample != NULL) {
-        sql_normal_need_version_5(n, from->sample->position, "TABLESAMPLE in a view");
         sql_normal_nodes(n, from->sample->args);
     } else if (from->kind == SQL_FROM_JOIN) {
         normal_from(n, from->left);

@@ -42,11 +42,6 @@ struct sql_node *sql_normal_item(struct sql_normalizer *n, struct sql_node *node
 struct sql_node *sql_normal_column(struct sql_normalizer *n, const struct sql_reference *r);
 void sql_normal_nodes(struct sql_normalizer *n, struct sql_list nodes);
 void sql_normal_window(struct sql_normalizer *n, struct sql_window *w);
-/* Fails below that cluster version, because a node of 0.4.0 could not read the stored text. */
-void sql_normal_need_version_5(struct sql_normalizer *n, uint32_t position, const char *what);
-/* Does so if the node's function or the type of its value needs it. 'value' may be NULL. */
-void sql_normal_check_version(struct sql_normalizer *n, const struct sql_node *node,
-                              const struct sql_expr *value);
 /* Records the dependency, and returns the name that the relation or its field will have. */
 const char *sql_normal_depend(struct sql_normalizer *n, const struct table *t, const char *field,
                               uint32_t position);

@@ -202,8 +202,7 @@ static void begin_defaults(struct view_restore *k, const struct tsdb_view *v)
     for (size_t i = 1; i < f->live->column_count; i++) {
         gets |= gets_default(f, i);
     }
-    if (!gets || !table_is_history(k->old) || table == NULL || table->has_rows_back ||
-        catalog_cluster_version(v->version->catalog) < CLUSTER_VERSION_6) {
+    if (!gets || !table_is_history(k->old) || table == NULL || table->has_rows_back) {
         return;
     }
     k->defaults = mem_array(f->live->column_count, sizeof *k->defaults);

@@ -74,8 +74,7 @@ struct table *restore_definition_of(const struct restorer *r, const struct resto
 /* A new relation continues the lineage of a dropped one, but not that of one that lives on. */
 static uint64_t lineage_for(const struct restorer *r, const struct table *old)
 {
-    return restore_records_lineage(r) && !r->is_foreign && r->tree->as.name == NULL &&
-                   restore_find_descendant(r, old) == NULL
+    return !r->is_foreign && r->tree->as.name == NULL && restore_find_descendant(r, old) == NULL
                ? table_lineage(old)
                : 0;
 }
@@ -93,7 +92,7 @@ struct field_lineage restore_field_lineage(const struct restorer *r, const struc
 {
     struct field_lineage lineage = f.declared->lineage;
     lineage.origin = r->is_foreign ? 0 : table_field_origin(old, f);
-    return restore_records_lineage(r) ? lineage : (struct field_lineage){0};
+    return lineage;
 }
 
 static bool is_taken(const struct restorer *r, const char *name)

@@ -8,6 +8,7 @@
  *   mark:  log index of the oldest source so far, 40 bits | low 24 bits of the present index */
 #include <inttypes.h>
 
+#include "proto/cluster_version.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/restore/row_matcher.h"
 #include "sql/tables/table_changes.h"
@@ -98,7 +99,7 @@ static uint64_t next_merge_mark(const struct restorer *r, const struct field_map
 {
     bool has_versions = last_trace(r, map->old, KEPT_MOVED) > 0 ||
                         (!row_matcher_has_key(map) && last_trace(r, map->old, KEPT_EDITED) > 0);
-    if (!has_versions || r->is_foreign || !restore_records_lineage(r)) {
+    if (!has_versions || r->is_foreign) {
         return 0;
     }
     return oldest_source(r, map) << MARK_SHIFT | r->plan.snapshot->index % (1U << MARK_SHIFT);

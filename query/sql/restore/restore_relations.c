@@ -19,7 +19,7 @@ static void add_field(const struct restorer *r, struct table *t, const struct ta
     struct declared_field declared = *old.declared;
     restore_drop_sequence(&declared);
     declared.lineage = restore_field_lineage(r, old_table, old);
-    declared.lineage.restore_mark = restore_records_lineage(r) ? t->id << 32 | t->version : 0;
+    declared.lineage.restore_mark = t->id << 32 | t->version;
     declared.default_text = old.is_key ? NULL : declarations_keep_text(t, declared.default_text);
     declared.comment = declarations_keep_text(t, declared.comment);
     if (old.is_tag) {

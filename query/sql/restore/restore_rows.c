@@ -213,7 +213,7 @@ static void write_missing(struct sql_execution *x, struct row_copy *k, const str
 static bool announce_refill(struct restorer *r, struct row_copy *k)
 {
     const struct row_matcher *m = &k->matcher;
-    if (k->item->restored_count > 0 || !restore_records_lineage(r) ||
+    if (k->item->restored_count > 0 ||
         memchr(m->verdicts.data, ROW_MISSING, m->old.rows.count) == NULL) {
         return true;
     }

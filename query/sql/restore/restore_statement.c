@@ -2,7 +2,6 @@
 /* Parses RESTORE, takes its lock, and returns its result. */
 #include "base/hash.h"
 #include "csv/value_text.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/locks/sql_locks.h"
 #include "sql/restore/restorer.h"
@@ -145,11 +144,6 @@ static bool prepare(struct restorer *r)
     if (!transfer_may_run(x, "RESTORE") || !sql_transaction_finish(x->transaction, x->context) ||
         sql_execution_newest_catalog(x, false) == NULL) {
         return false;
-    }
-    if (catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_5) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "RESTORE");
-        return sql_fail_with(x->context, &e);
     }
     if (!resolve_names(r) || !restore_read_lists(r)) {
         return false;

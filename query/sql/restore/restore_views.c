@@ -164,9 +164,7 @@ static bool counts_old_rows(struct restorer *r, const struct field_map *map,
     const struct time_range times = {view->time_floor, rollup_frozen_in(v, view) - 1};
     struct view_probe p = {.view = view,
                            .factor = factor,
-                           .takes_late_rows =
-                               table_is_history(view) &&
-                               catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6,
+                           .takes_late_rows = table_is_history(view),
                            .lacking = GAP_COPY_NO_TIMES};
     if (!define_probe(r->x->arena, map, &view->declared.rollup, &p.probe.declared.rollup)) {
         return false;

@@ -15,7 +15,6 @@
 #ifndef TIDEMARK_SQL_RESTORE_RESTORER_H
 #define TIDEMARK_SQL_RESTORE_RESTORER_H
 
-#include "proto/cluster_version.h"
 #include "proto/rollup_change.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_writer.h"
@@ -134,11 +133,6 @@ static inline bool restore_is_of_database(const struct restorer *r)
 static inline bool restore_is_planning(const struct restorer *r)
 {
     return r->plan.snapshot != NULL;
-}
-
-static inline bool restore_records_lineage(const struct restorer *r)
-{
-    return catalog_cluster_version(r->x->context->catalog) >= CLUSTER_VERSION_6;
 }
 
 static inline const char *restore_source_noun(const struct restorer *r)

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_guard.h"
@@ -487,12 +486,6 @@ void history_load(struct sql_execution *x, const struct table *view, struct sql_
                      .scratch = {.context = c},
                      .end = INT64_MIN,
                      .writer = {.x = x, .view = view}};
-    struct err e;
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "LOAD FROZEN");
-        sql_fail_with(c, &e);
-        return;
-    }
     /* Block writers, because no row may arrive between the search for the oldest row and the
      * commit. */
     if (!history_plan_make(x->arena, view, history, &l.plan) ||

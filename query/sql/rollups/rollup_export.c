@@ -2,7 +2,6 @@
 /* export_buckets(), through which EXPORT and pg_dump read the buckets of a materialized view. */
 #include <inttypes.h>
 
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
@@ -22,8 +21,7 @@ struct bucket_export {
     /* For a level of history: that level as a new table would have it, whose measures are sorted. */
     struct table *fresh;
     struct bucket_converter *converter;
-    bool has_census; /* dump_census.h */
-    struct dump_digests digests;
+    struct dump_digests digests; /* dump_census.h */
     struct bucket_walk rows;
     struct buf record;
 };
@@ -110,7 +108,6 @@ static bool begin_export(struct sql_call *call)
         x->fresh->declared.rollup.origin = view->declared.rollup.origin;
         x->converter =
             bucket_converter_open(&view->declared.rollup, &x->fresh->declared.rollup, t, NULL);
-        x->has_census = catalog_cluster_version(call->context->catalog) >= CLUSTER_VERSION_6;
         bucket_walk_init(&x->rows, call->context, call->context->view, view, 0);
     }
     x->view = view;
@@ -119,7 +116,7 @@ static bool begin_export(struct sql_call *call)
     call->site->cache = x;
     call->site->release = close_export;
     bool was_paused = sql_guard_pause();
-    if (x->has_census) {
+    if (x->converter != NULL) {
         x->digests = dump_digests_of(call->context, view);
     }
     sql_guard_resume(was_paused);
@@ -153,7 +150,7 @@ static bool export_buckets(struct sql_call *call)
         enum err_code code = rollup_export_next(x->records, &record, &done, &e);
         if (code == ERR_OK && x->converter != NULL) {
             buf_reset(&x->record);
-            if (x->has_census && record.size > 0) {
+            if (record.size > 0) {
                 dump_census_put(call->context, x->view, &x->rows, x->digests, record, &x->record);
             }
             if (!rollup_record_is_gap(record)) {

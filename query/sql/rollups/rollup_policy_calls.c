@@ -2,7 +2,6 @@
 /* TimescaleDB's refresh policies. A view is always exact, so it needs no schedule and no end_offset.
  * Only start_offset is stored, because a purge of old rows relies on it to spare their buckets
  * (sql/dml/buckets/bucket_keep.c). */
-#include "proto/cluster_version.h"
 #include "sql/describe/sql_describe.h"
 #include "sql/rollups/rollups.h"
 
@@ -17,17 +16,11 @@ static void warn_not_stored(const struct sql_execution *x, const char *view, con
 
 static bool can_store(const struct sql_execution *x, const struct table *t)
 {
-    const char *view = t->name;
-    if (!rollup_has_clock(&t->declared.rollup)) {
-        warn_not_stored(x, view, "because its time has no unit");
-        return false;
+    bool has_clock = rollup_has_clock(&t->declared.rollup);
+    if (!has_clock) {
+        warn_not_stored(x, t->name, "because its time has no unit");
     }
-    bool can = catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_4;
-    if (!can) {
-        warn_not_stored(x, view,
-                        "because it needs cluster version 4: run `tidemark upgrade finalize`");
-    }
-    return can;
+    return has_clock;
 }
 
 /* Parses a start_offset interval. NULL gives an unset offset. */

@@ -9,13 +9,12 @@
  * The source is the scan of a table, or such a chain again.
  *
  * The checks here are those for a view whose buckets storage computes, and for a stacked view (a
- * view on another view) that stores wider buckets than its source. From cluster version 4 on, a
+ * view on another view) that stores wider buckets than its source. A
  * query that fails them becomes a state view (rollup_states.c), or stores the buckets of its source
  * as they are. */
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "proto/cluster_version.h"
 #include "sql/binder/binder.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
@@ -611,34 +610,12 @@ static bool check_level(struct analysis *n, bool is_stacked)
     return !sql_failed(n->context);
 }
 
-/* Returns the error of the strict checks. A "not supported" error is cleared from the context, so
- * that the analysis can try another kind of view. */
-static struct sql_error set_aside(struct analysis *n)
+/* Clears a "not supported" error of the strict checks, so that the analysis can try another kind of
+ * view. */
+static void set_aside(struct analysis *n)
 {
-    struct sql_error refusal = n->context->error;
-    if (sqlstate_is(refusal.state, SQLSTATE_FEATURE_NOT_SUPPORTED)) {
+    if (sqlstate_is(n->context->error.state, SQLSTATE_FEATURE_NOT_SUPPORTED)) {
         n->context->error = (struct sql_error){0};
-    }
-    return refusal;
-}
-
-/* Fails before cluster version 4, with the error 'refusal' if it is set. Call it after the checks
- * for version 4, so that it can hint whether an upgrade would help. */
-static void need_version(struct analysis *n, const struct sql_error *refusal)
-{
-    struct sql_context *c = n->context;
-    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4) {
-        return;
-    }
-    bool would_pass = !sql_failed(c);
-    if (refusal->state[0] != 0) {
-        c->error = *refusal;
-        c->error.sealed = false;
-    } else {
-        rollup_refuse(c, n->select->position, "storage cannot compute its buckets");
-    }
-    if (would_pass) {
-        sql_hint(c, "Such a view needs cluster version 4. Run `tidemark upgrade finalize`.");
     }
 }
 
@@ -650,13 +627,12 @@ static void analyze_on_table(struct analysis *n)
         }
         return;
     }
-    struct sql_error refusal = set_aside(n);
+    set_aside(n);
     struct sql_table_groups query;
     if (!sql_failed(n->context) && check_keys(n, true) && set_scale(n) &&
         sql_table_groups_of(&n->program, n->top, &query)) {
         rollup_wish_states(&n->program, &query, n->wish);
     }
-    need_version(n, &refusal);
 }
 
 /* Analyzes a view on another view. It can store wider buckets only if each level's aggregates can
@@ -678,12 +654,11 @@ static void analyze_stacked(struct analysis *n)
     if (widens) {
         (void)set_scale(n);
     } else {
-        struct sql_error refusal = set_aside(n);
+        set_aside(n);
         if (!sql_failed(n->context) && check_keys(n, true)) {
             (void)set_scale(n);
         }
         n->wish->scale = (struct bucket_scale){d->width, d->origin};
-        need_version(n, &refusal);
     }
     if (!rollup_has_states(d) && !sql_failed(n->context)) {
         set_aggregates(n);

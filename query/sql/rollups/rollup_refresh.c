@@ -156,27 +156,16 @@ static void recompute(struct sql_execution *x, const struct table *view, const c
     sql_wide first = stored_time_of(x->arena, source, times[0]);
     sql_wide end = stored_time_of(x->arena, source, times[1]);
     struct buf body = {0};
-    const struct bucket_scale scale = {view->declared.rollup.width, view->declared.rollup.origin};
-    if (first >= end ||
-        rollup_round_up(&scale, (int64_t)first) >=
-            (end > INT64_MAX ? INT64_MAX : rollup_round_down(&scale, (int64_t)end))) {
+    struct view_buckets buckets = sql_view_buckets(x->arena, view);
+    if (first < end) {
+        first = view_buckets_round_up(&buckets, (int64_t)first);
+        end = end < INT64_MAX ? view_buckets_round_down(&buckets, (int64_t)end) : end;
+    }
+    if (first >= end) {
         sql_fail(x->context, SQLSTATE_INVALID_PARAMETER_VALUE,
                  "no whole bucket of \"%s\" lies between the times of RECOMPUTE FROZEN",
                  view->name);
         sql_hint(x->context, "Give the start of the first bucket, and the end of the last.");
-        return;
-    }
-    struct view_buckets buckets = sql_view_buckets(x->arena, view);
-    first = view_buckets_round_up(&buckets, (int64_t)first);
-    if (end < INT64_MAX) {
-        end = view_buckets_round_down(&buckets, (int64_t)end);
-    }
-    if (first >= end) { /* only a warning, for compatibility with release 0.3.0 */
-        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
-                           "RECOMPUTE FROZEN changes nothing, because no whole bucket of \"%.63s\" "
-                           "lies between its times. Give the start of the first bucket, and the "
-                           "end of the last",
-                           view->name);
         return;
     }
     sql_put_bucket_change(&body, view,

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Decides whether the executor can compute the buckets of a query as mergeable states. */
-#include "proto/cluster_version.h"
 #include "sql/functions/sql_immutable.h"
 #include "sql/functions/summaries/sql_summary.h"
 #include "sql/functions/time/sql_time_unit.h"
@@ -99,10 +98,6 @@ static void check_call(const struct state_check *k, const struct sql_table_group
         rollup_refuse(k->context, e->position, "%s() needs all rows", e->function->name);
         sql_hint(k->context, "Use an aggregate whose results can be merged, such as "
                              "percentile_agg() for percentiles and medians.");
-    } else if (sql_summary_version(e->type) == CLUSTER_VERSION_5 &&
-               catalog_cluster_version(k->context->catalog) < CLUSTER_VERSION_5) {
-        rollup_refuse(k->context, e->position, "%s() needs cluster version 5", e->function->name);
-        sql_hint(k->context, "Run `tidemark upgrade finalize`.");
     } else if (sql_needs_disjoint_times(call)) {
         check_times(k, query, call);
     }

@@ -78,7 +78,7 @@ struct sql_list rollup_with_readers(struct sql_arena *a, const struct table *vie
 
 bool rollup_add_policy(struct sql_call *call);
 bool rollup_remove_policy(struct sql_call *call);
-/* 'text' is an interval, or NULL for none. Before cluster version 4 it only warns. */
+/* 'text' is an interval, or NULL for none. */
 void draft_set_start_offset(struct table_draft *d, const char *text);
 
 /* --- rollup_refresh.c --- */

@@ -5,7 +5,6 @@
 
 #include <strings.h>
 
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/session/session_state.h"
 #include "sql/session/variable_definitions.h"
@@ -15,27 +14,6 @@
 #include "tsdb/catalog/quota.h"
 
 static const char keys_name[] = "ordinary_keys";
-
-/* A default is stored only if every node knows its setting. */
-static bool check_version(struct sql_execution *x, const char *name)
-{
-    unsigned version = 0;
-    if (strcasecmp(name, "max_statement_memory") == 0) {
-        version = CLUSTER_VERSION_5;
-    } else if (strcasecmp(name, "on_short_history") == 0) {
-        version = CLUSTER_VERSION_6;
-    } else {
-        return true;
-    }
-    const struct catalog *catalog = sql_execution_newest_catalog(x, false);
-    if (catalog == NULL || catalog_cluster_version(catalog) >= version) {
-        return catalog != NULL;
-    }
-    sql_fail(x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-             "a default for %s needs cluster version %u", name, version);
-    sql_hint(x->context, "Run 'tidemark upgrade finalize', or use SET.");
-    return false;
-}
 
 bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *a)
 {
@@ -57,7 +35,7 @@ bool sql_database_setting_check(struct sql_execution *x, struct sql_assignment *
                     sql_session_check_setting(s, c, a->name, a->value) &&
                     sql_variables_set(trial, c, a->name, a->value, SQL_VARIABLE_DATABASE);
     sql_variables_close(trial);
-    if (!is_valid || !check_version(x, a->name)) {
+    if (!is_valid) {
         return false;
     }
     const struct sql_variable_definition *d = NULL;

@@ -67,7 +67,7 @@ struct sql_backend {
     void (*offer_core)(void *self);
 
     /* Return the catalog and settings that this node has applied, without waiting. The caller owns
-     * one reference. The catalog also gives the cluster version: see catalog_cluster_version(). */
+     * one reference. */
     struct catalog *(*catalog)(void *self);
     struct settings *(*settings)(void *self);
     /* Returns a reference to the node's users and rights, or NULL if 'known' is still current. This

@@ -146,7 +146,7 @@ struct sql_definition {
     /* The change discards data, so it is deferred to the commit, as are all schema changes after
      * it. Other changes take effect at once. The transaction's later statements see both kinds. */
     bool destructive;
-    /* The statement's next ALTER_TABLE command, from cluster version 3 on. The list is applied
+    /* The statement's next ALTER_TABLE command. The list is applied
      * atomically, and 'destructive' in its first item covers all items. */
     const struct sql_definition *next;
 };

@@ -240,21 +240,10 @@ static bool check_owner(struct sql_context *c, const char *owner)
     return u->admin;
 }
 
-static bool check_retention(struct sql_context *c)
-{
-    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_2) {
-        return true;
-    }
-    sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-             "the retention of a database needs cluster version 2");
-    sql_hint(c, "Run 'tidemark upgrade finalize', or give each table its own RETENTIONS.");
-    return false;
-}
-
 static bool check_name(struct sql_context *c, const char *name)
 {
     struct err e;
-    if (schema_check_database(catalog_cluster_version(c->catalog), bytes_str(name), &e) != ERR_OK) {
+    if (schema_check_database(CLUSTER_VERSION_MIN, bytes_str(name), &e) != ERR_OK) {
         return sql_fail(c, SQLSTATE_INVALID_NAME, "%s", e.text);
     }
     return true;
@@ -293,8 +282,7 @@ static void tell_of_collation(struct sql_execution *x, const struct database_cha
 static void create_database(struct sql_execution *x, const struct database_change *d)
 {
     if (sql_execution_newest_catalog(x, false) == NULL || !check_name(x->context, d->name) ||
-        !check_owner(x->context, d->owner) ||
-        ((d->retention_ms > 0 || d->policy != NULL) && !check_retention(x->context))) {
+        !check_owner(x->context, d->owner)) {
         return;
     }
     bool created = false;
@@ -357,16 +345,6 @@ static bool check_catalog_setting(struct sql_execution *x, const struct sql_assi
     if (a->value == NULL) {
         return true;
     }
-    uint32_t version =
-        strcmp(a->name, POLICY_SHARED_SETTING) == 0 || strcmp(a->name, POLICY_DEFAULT_SETTING) == 0
-            ? CLUSTER_VERSION_6
-            : CLUSTER_VERSION_5;
-    if (catalog_cluster_version(c->catalog) < version) {
-        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE, "%s needs cluster version %u",
-                 a->name, version);
-        sql_hint(c, "Run 'tidemark upgrade finalize'.");
-        return false;
-    }
     struct policy_link link;
     if (strcmp(a->name, POLICY_LINK_SETTING) != 0 ||
         !policy_link_read(bytes_str(a->value), &link)) {
@@ -415,14 +393,7 @@ static bool check_assignment(struct sql_execution *x, const char *database,
 void sql_set_database_setting(struct sql_execution *x, const char *database,
                               struct sql_assignment a)
 {
-    struct sql_context *c = x->context;
     if (sql_execution_newest_catalog(x, false) == NULL) {
-        return;
-    }
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        sql_fail(c, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-                 "the settings of a database need cluster version 4");
-        sql_hint(c, "Run 'tidemark upgrade finalize', or use SET in each session.");
         return;
     }
     if (a.name != NULL && strcasecmp(a.name, KEEP_SETTING) == 0) {
@@ -488,9 +459,7 @@ static void run_alter(struct sql_execution *x)
         sql_set_database_setting(x, d->name, d->assignment);
         return;
     }
-    if (sql_execution_newest_catalog(x, false) == NULL ||
-        ((d->has_retention || d->policy != NULL) && !check_retention(x->context)) ||
-        !sql_need_database(x, d->name)) {
+    if (sql_execution_newest_catalog(x, false) == NULL || !sql_need_database(x, d->name)) {
         return;
     }
     sql_notice_ignored(x, d->ignored);

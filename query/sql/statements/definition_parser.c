@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "base/text/duration.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_procedure.h"
 #include "sql/core/sql_hints.h"
 #include "sql/functions/summaries/sql_summary.h"
@@ -76,11 +75,11 @@ void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field)
 
 /* Returns the SQL type to declare for a field of a replacing table, or SQL_NONE if its native
  * storage type is enough. */
-static enum sql_type replacing_type_of(const struct sql_field *field, bool has_declarations)
+static enum sql_type replacing_type_of(const struct sql_field *field)
 {
     enum sql_type type = field->written.type;
     if (type == SQL_VARCHAR || type == SQL_BPCHAR) {
-        return has_declarations && field->size_max > 0 ? SQL_VARCHAR : SQL_NONE;
+        return field->size_max > 0 ? SQL_VARCHAR : SQL_NONE;
     }
     if (field->type == VALUE_TIMESTAMP) {
         int32_t digits = field->written.modifier;
@@ -93,10 +92,8 @@ static enum sql_type replacing_type_of(const struct sql_field *field, bool has_d
 bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
                            enum table_kind kind, uint32_t precision, struct sql_stored_type *out)
 {
-    bool has_declarations = catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_3;
-    enum sql_type type = table_kinds[kind].replaces_duplicates
-                             ? replacing_type_of(field, has_declarations)
-                             : field->written.type;
+    enum sql_type type =
+        table_kinds[kind].replaces_duplicates ? replacing_type_of(field) : field->written.type;
     *out = sql_stored_type_plain(field->type, precision);
     if (field->size_max > 0) {
         out->size_max = field->size_max;
@@ -108,14 +105,6 @@ bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
         return sql_fail_at(c, field->position, SQLSTATE_FEATURE_NOT_SUPPORTED,
                            "\"%s\" cannot keep %d digits of a second: its table keeps %u",
                            field->name, field->written.modifier, precision);
-    }
-    uint32_t needed =
-        sql_summary_version(type) != 0 ? sql_summary_version(type) : CLUSTER_VERSION_3;
-    if (out->is_declared && catalog_cluster_version(c->catalog) < needed) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, needed, "this type");
-        return sql_fail_at(c, field->position, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s",
-                           field->name, e.text);
     }
     if (out->is_opaque && field->is_tag) {
         sql_fail_at(c, field->position, SQLSTATE_FEATURE_NOT_SUPPORTED,

@@ -32,10 +32,9 @@ struct sql_field {
 /* --- definition_parser.c --- */
 
 void sql_parse_stored_type(struct sql_parser *p, struct sql_field *field);
-/* How a field is stored in a table of that kind and precision, at the cluster version of the
- * context's catalog. In a replacing table, timestamp means timestamptz and char(n) means
- * varchar(n). Fails with 0A000 if the field cannot have its type there, for example a tag of a type
- * that is stored as opaque bytes. */
+/* How a field is stored in a table of that kind and precision. In a replacing table, timestamp
+ * means timestamptz and char(n) means varchar(n). Fails with 0A000 if the field cannot have its type
+ * there, for example a tag of a type that is stored as opaque bytes. */
 bool sql_field_stored_type(struct sql_context *c, const struct sql_field *field,
                            enum table_kind kind, uint32_t precision, struct sql_stored_type *out);
 /* Parses "[=] 30d", "30 days" or "'30 days'", and returns milliseconds. */
@@ -98,9 +97,6 @@ void sql_print_field_type(const struct table *t, const struct sql_field *field, 
 
 /* --- session_defaults.c --- */
 
-/* Catches up with the leader. Fails if the cluster version does not support session defaults and
- * user limits. */
-bool sql_need_limits(struct sql_execution *x);
 /* Sets or resets a session default or a resource limit. An empty 'user' means the whole cluster,
  * and an empty 'database' means every database. */
 void sql_set_default(struct sql_execution *x, const char *user, const char *database,

@@ -4,7 +4,6 @@
 
 #include <ctype.h>
 
-#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
@@ -137,16 +136,6 @@ const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *t
     return k;
 }
 
-bool keep_is_available(struct sql_context *c)
-{
-    struct err e;
-    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_5) {
-        return true;
-    }
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "KEEP");
-    return sql_fail_with(c, &e);
-}
-
 bool keep_check_levels(struct sql_context *c, const struct history_policy *old,
                        const struct keep_clause *k, const char *name)
 {
@@ -258,12 +247,6 @@ static const char *remark_on(const struct table *t, const struct keep_clause *k)
                : NULL;
 }
 
-/* Whether a change of a database can be a step, which commits or rolls back with its transaction. */
-static bool has_database_steps(const struct sql_execution *x)
-{
-    return catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_6;
-}
-
 static bool is_whole_transaction(struct sql_execution *x)
 {
     return sql_transaction_is_fresh(x->transaction) && sql_execution_is_alone(x);
@@ -274,7 +257,7 @@ static bool propose(struct sql_execution *x, const char *name, const struct keep
 {
     struct buf policy = {0};
     struct buf body = {0};
-    bool sets_retention = has_database_steps(x) && (start_ms != 0 || k->rows_ms != 0);
+    bool sets_retention = start_ms != 0 || k->rows_ms != 0;
     CHECK(k->drops == (k->policy.level_count == 0 && !sets_retention));
     history_policy_encode(&k->policy, &policy);
     wire_put_str(&body, PB_KEEP_HISTORY_DATABASE, name);
@@ -342,12 +325,11 @@ static bool check_database_levels(struct sql_context *c, const char *name,
     return d == NULL || keep_check_levels(c, &d->history, k, name);
 }
 
-static bool set_default_retention(struct sql_execution *x, const char *name, uint64_t ms)
+static bool clear_default_retention(struct sql_execution *x, const char *name)
 {
     struct buf body = {0};
     wire_put_str(&body, PB_ALTER_DATABASE_REQUEST_DATABASE, name);
-    wire_put_uint(&body, PB_ALTER_DATABASE_REQUEST_RETENTION_MS, ms);
-    return sql_define(x, COMMAND_ALTER_DATABASE, &body, has_database_steps(x), ERR_OK);
+    return sql_define(x, COMMAND_ALTER_DATABASE, &body, true, ERR_OK);
 }
 
 /* Returns whether the table has changed. */
@@ -389,9 +371,7 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
         return;
     }
     /* The step also covers the tables that other sessions create before the commit. */
-    bool is_set = has_database_steps(x) ? propose(x, name, k, keep_start_ms(x->context), true)
-                                        : set_default_retention(x, name, k->rows_ms);
-    if (!is_set) {
+    if (!propose(x, name, k, keep_start_ms(x->context), true)) {
         return;
     }
     if (has_changed) {
@@ -403,11 +383,6 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
             "in replacing tables that are created later, rows older than %s expire at once",
             period_text(x->arena, k->rows_ms));
     }
-    if (k->rows_ms > 0 && !has_database_steps(x)) {
-        sql_session_notice(x->session, "WARNING", SQLSTATE_WARNING,
-                           "later hypertables get this retention only from cluster version 6 on: "
-                           "repeat the statement after `tidemark upgrade finalize`");
-    }
     tell_of_tables(x, before, name, k);
 }
 
@@ -415,8 +390,8 @@ static void keep_only_rows(struct sql_execution *x, const struct catalog *before
 
 void keep_alter_database(struct sql_execution *x, const char *name, const struct keep_clause *k)
 {
-    if (sql_execution_newest_catalog(x, false) == NULL || !keep_is_available(x->context) ||
-        !sql_need_database(x, name) || !keep_slices_commit(x, name, k)) {
+    if (sql_execution_newest_catalog(x, false) == NULL || !sql_need_database(x, name) ||
+        !keep_slices_commit(x, name, k)) {
         return;
     }
     const struct catalog *before = sql_execution_newest_catalog(x, false);
@@ -429,8 +404,7 @@ void keep_alter_database(struct sql_execution *x, const char *name, const struct
         return;
     }
     /* Outside a block, the same message may go on with LOAD HISTORY or VACUUM, which allow no step. */
-    bool waits =
-        k->drops || (has_database_steps(x) && sql_transaction_status(x->transaction) != 'I');
+    bool waits = k->drops || sql_transaction_status(x->transaction) != 'I';
     struct sql_list old_rows = describe_old_rows(x, before, name, k);
     if (!propose(x, name, k, k->drops ? 0 : keep_start_ms(x->context), waits)) {
         return;
@@ -462,14 +436,14 @@ void keep_set_default(struct sql_execution *x, const char *name, const char *tex
     if (k == NULL) {
         sql_fail(c, SQLSTATE_INVALID_PARAMETER_VALUE, "the KEEP of a database cannot be reset");
         sql_hint(c, "ALTER DATABASE ... DROP HISTORY removes it, with the history of the tables.");
-    } else if (!sql_failed(c) && keep_is_available(c) && sql_need_database(x, name)) {
+    } else if (!sql_failed(c) && sql_need_database(x, name)) {
         if (k->policy.level_count > 0) {
             (void)propose(x, name, k, 0, false);
         } else if (check_database_levels(c, name, k)) {
-            if (has_database_steps(x) && k->rows_ms > 0) {
+            if (k->rows_ms > 0) {
                 (void)propose(x, name, k, 0, true);
             } else {
-                (void)set_default_retention(x, name, k->rows_ms);
+                (void)clear_default_retention(x, name);
             }
         }
     }

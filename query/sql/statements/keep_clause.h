@@ -20,8 +20,6 @@ extern const struct keep_clause keep_clause_drop;
 const struct keep_clause *keep_clause_parse(struct sql_parser *p, bool of_table);
 /* Parses the value of an option (sql/describe/keep_text.h). */
 const struct keep_clause *keep_clause_of_text(struct sql_arena *a, const char *text, bool of_table);
-/* Fails below cluster version 5. */
-bool keep_is_available(struct sql_context *c);
 /* Fails if 'k' has no level, but the table or database 'name' has one. The catalog would take that
  * for DROP HISTORY. */
 bool keep_check_levels(struct sql_context *c, const struct history_policy *old,

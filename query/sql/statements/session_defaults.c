@@ -6,7 +6,6 @@
 
 #include "base/text/digits.h"
 #include "base/text/duration.h"
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/session/database_settings.h"
 #include "sql/session/session_state.h"
@@ -18,18 +17,6 @@
 #include "tsdb/settings/parameter.h"
 
 enum { MEMORY_CAP_MIN = 4 * LIMIT_MIB }; /* with less, a session could not read the catalog */
-
-bool sql_need_limits(struct sql_execution *x)
-{
-    const struct catalog *catalog = sql_execution_newest_catalog(x, false);
-    if (catalog == NULL || catalog_cluster_version(catalog) >= CLUSTER_VERSION_4) {
-        return catalog != NULL;
-    }
-    sql_fail(x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-             "defaults of sessions and limits of users need cluster version 4");
-    sql_hint(x->context, "Run 'tidemark upgrade finalize'.");
-    return false;
-}
 
 /* Parses the value of a resource limit into *number, and formats it into 'shown' as SHOW does.
  * Returns false if it is invalid. */
@@ -144,7 +131,7 @@ void sql_set_default(struct sql_execution *x, const char *user, const char *data
                                    .actor = s->actor,
                                    .user = bytes_str(user),
                                    .database = bytes_str(database)};
-    if (!sql_need_limits(x) || !make_change(x, a, &change)) {
+    if (sql_execution_newest_catalog(x, false) == NULL || !make_change(x, a, &change)) {
         return;
     }
     struct buf body = {0};

@@ -2,7 +2,6 @@
 /* Fetches and pins kept checkpoints, and runs SHOW CHECKPOINTS. */
 #include "sql/statements/sql_kept.h"
 
-#include "proto/cluster_version.h"
 #include "sql/core/sql_activity_wire.h"
 #include "sql/core/sql_strings.h"
 #include "sql/session/sql_figures.h"
@@ -153,12 +152,7 @@ static void bind_show(struct sql_binding *b)
 static void run_show(struct sql_execution *x)
 {
     struct kept_list list;
-    struct err e;
-    if (sql_kept_list(x, &list) &&
-        catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_5) {
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_5, "SHOW CHECKPOINTS");
-        sql_fail_with(x->context, &e);
-    }
+    (void)sql_kept_list(x, &list);
     for (size_t i = 0; i < list.count && sql_continue(x->context); i++) {
         const struct kept_checkpoint *k = &list.items[i];
         const struct bytes kinds = list_kinds(x->arena, &k->causes);

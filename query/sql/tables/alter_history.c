@@ -2,7 +2,6 @@
 /* Changes the history policy of a table. The catalog derives the levels from it. */
 #include "sql/tables/alter_history.h"
 
-#include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
 #include "sql/statements/keep_clause.h"
 #include "sql/transaction/definition_locks.h"
@@ -141,8 +140,7 @@ static bool drops_column(struct sql_context *c, const struct table *t, struct sq
         sql_hint(c, "Write DROP ALL HISTORY or DROP COLUMN history.");
         return false;
     }
-    return actions.count > 1 || has_column || !table_can_have_history(t) ||
-           catalog_cluster_version(c->catalog) < CLUSTER_VERSION_5;
+    return actions.count > 1 || has_column || !table_can_have_history(t);
 }
 
 static void check_target(struct sql_context *c, struct sql_named named,
@@ -183,11 +181,11 @@ bool alter_history_run(struct sql_execution *x, struct sql_named named,
         return true;
     }
     check_target(c, named, alter);
-    if (h->view.name != NULL && keep_is_available(c)) {
+    if (h->view.name != NULL && !sql_failed(c)) {
         alter_history_load(x, named.table, h->view);
         return true;
     }
-    if (!keep_is_available(c) || !table_draft_change(&d, x, named.table)) {
+    if (!table_draft_change(&d, x, named.table)) {
         return true;
     }
     if (h->keep != NULL) {
@@ -204,7 +202,7 @@ void draft_apply_keep(struct table_draft *d, const struct create_table *t)
     struct sql_context *c = d->x->context;
     bool is_own = t->options[OPTION_KEEP] != NULL;
     const char *text = t->options[is_own ? OPTION_KEEP : OPTION_INHERITED_KEEP];
-    if (text == NULL || sql_failed(c) || !keep_is_available(c)) {
+    if (text == NULL || sql_failed(c)) {
         return;
     }
     const struct keep_clause *k = keep_clause_of_text(d->x->arena, text, true);

@@ -2,7 +2,7 @@
 /* ALTER TABLE ... KEEP, DROP HISTORY, LOAD HISTORY and SET (retention_start).
  * Each is the only action of its statement.
  *
- * DROP HISTORY could also drop a column of that name, as it does in release 0.4.0. So it is parsed
+ * In PostgreSQL, DROP HISTORY drops a column of that name. So it is parsed
  * both ways, and the table decides. DROP ALL HISTORY and DROP COLUMN history leave no doubt. */
 #ifndef TIDEMARK_SQL_TABLES_ALTER_HISTORY_H
 #define TIDEMARK_SQL_TABLES_ALTER_HISTORY_H

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* ALTER COLUMN TYPE: checks the conversion, and rechecks the constraints and indexes on the changed
  * column. */
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/row_changes.h"
 #include "sql/functions/sql_cast.h"
@@ -190,7 +189,7 @@ void draft_retype(struct table_draft *d, struct stored_index index, const struct
                          a->transform.node != NULL ? a->transform.node
                                                    : sql_make_name(d->x->arena, wanted.name));
     }
-    if (!is_plain_transform(a) && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+    if (!is_plain_transform(a)) {
         table_edit_declared(t, index)->lineage.conversion = t->id;
     }
     sql_names_add(d->x->arena, &d->retyped, field.name);

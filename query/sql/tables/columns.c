@@ -2,7 +2,6 @@
 /* Adds columns and tags to a table definition being edited (a draft), and changes their defaults,
  * identities and NOT NULL. */
 #include "base/text/quote.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/row_rules.h"
@@ -69,25 +68,6 @@ static void warn_of_series(const struct table_draft *d, struct table_field field
     }
 }
 
-/* Rejects a sequence default on a replacing table's tag before cluster version 4. After log entries
- * are lost, release 0.3.0 advances a sequence past the stored values of columns, but not of
- * tags. */
-static bool check_sequence_field(const struct table_draft *d, struct table_field field)
-{
-    struct sql_context *c = d->x->context;
-    if (field.is_tag && table_traits(d->table)->replaces_duplicates &&
-        catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, CLUSTER_VERSION_4,
-                                     "a default from a sequence for the tag \"%s\"", field.name);
-        sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
-        sql_hint(c, "A time in the primary key makes its other columns tags. Add WITH "
-                    "(tsdb.hypertable), or first SET ordinary_keys = on.");
-        return false;
-    }
-    return true;
-}
-
 void draft_set_default(struct table_draft *d, struct stored_index index, struct sql_fragment value)
 {
     struct sql_context *c = d->x->context;
@@ -101,7 +81,6 @@ void draft_set_default(struct table_draft *d, struct stored_index index, struct 
     }
     if (!sql_fragment_is_null(value) &&
         sql_expression_store(d->x->arena, d->table, SQL_USE_DEFAULT, value, type, &e) &&
-        (e.sequence_id == 0 || check_sequence_field(d, field)) &&
         sql_cast_level(e.type, type) > SQL_CAST_ASSIGNMENT) {
         sql_fail(c, SQLSTATE_DATATYPE_MISMATCH,
                  "column \"%s\" is of type %s but default expression is of type %s", field.name,
@@ -133,9 +112,7 @@ static const char *next_value_text(struct sql_arena *a, const char *sequence)
 static void add_serial(struct table_draft *d, struct stored_index index)
 {
     struct sql_arena *a = d->x->arena;
-    const struct table *sequence = check_sequence_field(d, table_field(d->table, index))
-                                       ? sequence_create_for(d, index, (struct sequence_clause){0})
-                                       : NULL;
+    const struct table *sequence = sequence_create_for(d, index, (struct sequence_clause){0});
     if (sequence != NULL) {
         struct declared_field *declared = table_edit_declared(d->table, index);
         declared->sequence_id = table_relation_id(sequence);
@@ -162,9 +139,8 @@ void draft_add_identity(struct table_draft *d, struct stored_index index,
         sql_fail(d->x->context, SQLSTATE_OBJECT_NOT_IN_PREREQUISITE_STATE,
                  "column \"%s\" of relation \"%s\" %s", field.name, d->table->name, problem);
     }
-    const struct table *sequence = !sql_failed(d->x->context) && check_sequence_field(d, field)
-                                       ? sequence_create_for(d, index, column->sequence)
-                                       : NULL;
+    const struct table *sequence =
+        !sql_failed(d->x->context) ? sequence_create_for(d, index, column->sequence) : NULL;
     if (sequence != NULL) {
         table_edit_declared(d->table, index)->identity = column->identity;
         table_edit_declared(d->table, index)->sequence_id = table_relation_id(sequence);

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* COMMENT ON, except for databases. */
-#include "proto/cluster_version.h"
 #include "proto/ingest/point_name.h"
 #include "sql/catalog/key_comments.h"
 #include "sql/catalog/sql_class.h"
@@ -89,8 +88,7 @@ static const char *stored_text(const struct table_draft *d, const struct comment
     const struct constraint *k = s->subject == OF_CONSTRAINT
                                      ? declarations_constraint_named(d->table, s->part)
                                      : named.index;
-    if (k == NULL || constraint_is_index(k) ||
-        catalog_cluster_version(d->x->context->catalog) < CLUSTER_VERSION_6) {
+    if (k == NULL || constraint_is_index(k)) {
         return s->text;
     }
     const char *text = s->text != NULL ? s->text : "";
@@ -139,19 +137,11 @@ static bool is_of_not_null(struct sql_execution *x, const struct comment *s, con
 static void unmark_tag(const struct table_draft *d, const char *column)
 {
     struct stored_index index;
-    if (!find_column(d->table, column, &index) ||
-        sql_stored_attribute(d->table, index).comment == NULL) {
-        return;
-    }
-    if (catalog_cluster_version(d->x->context->catalog) >= CLUSTER_VERSION_4) {
+    if (find_column(d->table, column, &index) &&
+        sql_stored_attribute(d->table, index).comment != NULL) {
         table_edit_declared(d->table, index)->comment =
             declarations_keep_text(d->table, DECLARED_COMMENT_REMOVED);
-        return;
     }
-    struct err e;
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4,
-                                 "removing the comment that marks \"%s\" as a tag", column);
-    sql_session_notice(d->x->session, "WARNING", SQLSTATE_WARNING, "%s", e.text);
 }
 
 /* Appends the old comment's record of the written name to the new comment in *place, unless that has
@@ -195,7 +185,6 @@ static void run_comment(struct sql_execution *x)
     struct table_draft d;
     sql_spare_inserts(x, named.table);
     if (named.table == NULL || !sql_named_is(x->context, named, s->kind) ||
-        !sql_relations_are_available(x->context, "a comment") ||
         !table_draft_change(&d, x, named.table)) {
         return;
     }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Adds checks and unique keys to a table definition being edited. */
-#include "proto/cluster_version.h"
 #include "sql/hypertables/hypertables.h"
 
 const struct constraint *primary_key_of(const struct table *t)
@@ -60,8 +59,7 @@ static bool lists_series_tag(const struct table *t, const struct constraint *k)
 }
 
 /* Rejects the constraints that a replacing table cannot enforce. Rows of one series and time are
- * merged field by field, and a series keeps its first tags. Nodes of release 0.3.0 do not check
- * merged rows (merge_checks.h). */
+ * merged field by field, and a series keeps its first tags. */
 static bool check_replacing(struct sql_context *c, const struct table *t,
                             const struct constraint *k)
 {
@@ -72,11 +70,6 @@ static bool check_replacing(struct sql_context *c, const struct table *t,
         what = "a foreign key of several columns";
     } else if (lists_series_tag(t, k)) {
         what = "a constraint on a tag that is not primary";
-    } else if (k->field_count > 1 && catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, CLUSTER_VERSION_4,
-                                     "a check of several columns in a replacing table");
-        return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
     }
     if (what != NULL) {
         sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED,
@@ -131,16 +124,11 @@ bool check_name_of(struct sql_execution *x, const struct table *t, const char *n
         return false;
     }
     const struct constraint *same = declarations_constraint_named(t, name);
-    bool may_share = same != NULL && constraint_is_index(k) != constraint_is_index(same);
-    if (same == NULL || (may_share && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4)) {
-        return true;
+    if (same != NULL && constraint_is_index(k) == constraint_is_index(same)) {
+        (void)fail_taken(c, t, name);
+        return false;
     }
-    (void)fail_taken(c, t, name);
-    if (may_share) {
-        sql_hint(c, "An index can have the name of a constraint from cluster version 4 on. Choose "
-                    "another name, or run `tidemark upgrade finalize`.");
-    }
-    return false;
+    return true;
 }
 
 bool check_index_name(struct sql_execution *x, const struct table *t, const char *name)

@@ -146,9 +146,7 @@ static struct column_clause *column_of_result(struct sql_arena *a, struct sql_co
 static void create_from_query(struct sql_execution *x, struct create_table *t, const char *database)
 {
     struct table_draft d;
-    const struct sql_query *query = sql_relations_are_available(x->context, "CREATE TABLE AS")
-                                        ? sql_relation_bind(x, t->query, NULL, 0)
-                                        : NULL;
+    const struct sql_query *query = sql_relation_bind(x, t->query, NULL, 0);
     if (query == NULL) {
         return;
     }

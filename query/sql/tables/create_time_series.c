@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CREATE TABLE with PRIMARY TAGS, or with a time in its PRIMARY KEY. */
-#include "proto/cluster_version.h"
 #include "sql/hypertables/retention_start.h"
 #include "sql/statements/keep_clause.h"
 #include "sql/tables/alter_history.h"
@@ -70,21 +69,6 @@ static uint64_t retention_of(const struct time_series *s)
     const struct database *d =
         catalog_find_database(s->x->context->catalog, bytes_str(s->database));
     return s->tree->has_retention || d == NULL ? s->tree->retention_ms : d->retention_ms;
-}
-
-static void warn_of_order(const struct time_series *s)
-{
-    const struct create_table *t = s->tree;
-    bool reordered = column_at(t, 0) != s->time;
-    for (uint32_t i = 1; i < t->columns.count; i++) {
-        reordered |= column_at(t, i - 1)->field.is_tag && !column_at(t, i)->field.is_tag;
-    }
-    if (reordered && catalog_cluster_version(s->x->context->catalog) < CLUSTER_VERSION_2) {
-        sql_session_notice(s->x->session, "WARNING", SQLSTATE_WARNING,
-                           "at cluster version 1, table \"%s\" has its time first and its tags "
-                           "last: name the columns in INSERT and COPY",
-                           t->name.name);
-    }
 }
 
 static void add_field(struct table_draft *d, const struct column_clause *column)
@@ -188,11 +172,7 @@ void create_time_series(struct sql_execution *x, struct create_table *t, const c
         return;
     }
     complete_fields(&s);
-    if (!create(&s)) {
-        return;
-    }
-    warn_of_order(&s);
-    if (explains && catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_3) {
+    if (create(&s) && explains) {
         explain(&s);
     }
 }

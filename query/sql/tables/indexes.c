@@ -4,7 +4,6 @@
  * Lookups use an index of plain columns in an ordinary table. Any other index is only recorded,
  * unless it is unique. A unique index may have a condition (changes/keys/index_condition.h). One with
  * an expression is refused, because nothing would enforce it. */
-#include "proto/cluster_version.h"
 #include "sql/binder/binder.h"
 #include "sql/hypertables/hypertables.h"
 #include "sql/transaction/definition_locks.h"
@@ -228,16 +227,6 @@ const char *draft_store_key_condition(struct table_draft *d, struct sql_fragment
     return e.text;
 }
 
-static bool may_add_partial(struct sql_context *c)
-{
-    struct err e;
-    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_4) {
-        return true;
-    }
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "a partial unique index");
-    return sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "%s", e.text);
-}
-
 static enum constraint_kind choose_kind(const struct table_draft *d,
                                         const struct index_clause *index, struct sql_list fields)
 {
@@ -277,7 +266,7 @@ void draft_add_index(struct table_draft *d, const struct index_clause *index)
     const char *predicate = NULL;
     struct sql_list condition_fields = {0};
     k.is_partial = index->is_unique && index->predicate.node != NULL;
-    if (k.is_partial && may_add_partial(d->x->context)) {
+    if (k.is_partial) {
         predicate = draft_store_key_condition(d, index->predicate, &condition_fields);
     } else if (index->predicate.node != NULL) {
         predicate = store(d, index->predicate, SQL_USE_PREDICATE, &fields);
@@ -349,7 +338,6 @@ static void run_create(struct sql_execution *x)
         sql_notify(x, "no index is created: a materialized view is found by its time and tags");
     } else if (t != NULL && sql_named_is(x->context, named, SQL_RELATION_TABLE) &&
                (!s->tolerant || sql_name_check_free(x, t->database, s->index.name, true)) &&
-               sql_relations_are_available(x->context, "an index") &&
                table_draft_change(&d, x, t)) {
         draft_add_index(&d, &s->index);
         table_draft_put(&d);

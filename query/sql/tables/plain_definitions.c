@@ -7,7 +7,6 @@
  * If a concurrent change causes the commands to be rejected, none has taken effect, and the actions
  * are tried on the newer table. sql/transaction/definitions.c decides whether the commands wait for
  * the commit. */
-#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/admin.fields.h"
 #include "proto/wire.h"
 #include "sql/tables/table_changes.h"
@@ -38,8 +37,7 @@ bool create_plain_table(const struct table_draft *d, const struct create_table *
 
 /* --- ALTER TABLE --- */
 
-/* Whether a type change keeps the stored values, so that it needs no rewrite. Before cluster
- * version 3 this is assumed, and the command itself rejects a type that is not wider. */
+/* Whether a type change keeps the stored values, so that it needs no rewrite. */
 static bool only_widens(struct sql_context *c, const struct table *t, const struct table_action *a)
 {
     struct stored_index index;
@@ -48,7 +46,6 @@ static bool only_widens(struct sql_context *c, const struct table *t, const stru
         return false; /* draft_retype() explains that the table has no such type */
     }
     if (!find_column(t, a->column.field.name, &index) ||
-        catalog_cluster_version(c->catalog) < CLUSTER_VERSION_3 ||
         !sql_field_stored_type(c, &a->column.field, TABLE_REPLACING, t->precision, &to)) {
         return true;
     }
@@ -262,30 +259,23 @@ static bool try_actions(struct sql_execution *x, const struct table *t, struct s
     return destructive;
 }
 
-/* Applies the actions atomically. Returns false if the state machine rejects them. Before cluster
- * version 3 each action is a separate command, so a concurrent change can fail the statement
- * partway. */
+/* Applies the actions atomically. Returns false if the state machine rejects them. */
 static bool define_actions(struct sql_execution *x, const struct table *t, struct sql_list *actions,
                            struct err *refusal)
 {
     struct sql_context *c = x->context;
     const char *expiring = NULL;
     bool destructive = try_actions(x, t, actions, &expiring);
-    bool has_steps = catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_3;
     struct sql_definition *steps = sql_new(x->arena, actions->count, sizeof *steps);
     for (uint32_t i = 0; i < actions->count && !sql_failed(c); i++) {
         struct buf body = {0};
         encode(c, t, actions->items[i], &body);
-        if (!has_steps) {
-            sql_define(x, COMMAND_ALTER_TABLE, &body, destructive, tolerated_by(actions->items[i]));
-            continue;
-        }
         steps[i] = (struct sql_definition){
             COMMAND_ALTER_TABLE, *sql_text(x->arena, buf_bytes(&body)).text, x->tag, destructive,
             i + 1 < actions->count ? &steps[i + 1] : NULL};
         buf_deinit(&body);
     }
-    bool has_ended = !has_steps || actions->count == 0 || sql_failed(c) ||
+    bool has_ended = actions->count == 0 || sql_failed(c) ||
                      sql_transaction_define(x->transaction, c, steps, refusal) || sql_failed(c);
     if (has_ended) {
         expiring_rows_report(x, expiring);

@@ -51,8 +51,7 @@ struct table_draft {
  * draft. */
 void table_draft_begin(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
                        const char *database, const char *name);
-/* Start the draft of a new or an existing relation. Both fail before cluster version 3.
- * table_draft_change() locks the relation. */
+/* Start the draft of a new or an existing relation. table_draft_change() locks the relation. */
 bool table_draft_create(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
                         const char *database, const char *name);
 bool table_draft_change(struct table_draft *d, struct sql_execution *x, const struct table *t);
@@ -198,7 +197,7 @@ struct view_query {
 };
 
 struct view_query parse_view_query(struct sql_parser *p); /* parses "AS query" */
-/* Reads the newest catalog, and checks the rights and the cluster version. 'database' may be NULL. */
+/* Reads the newest catalog, and checks the rights. 'database' may be NULL. */
 bool view_may_create(struct sql_execution *x, const char *database, const char *what);
 void view_lock_sources(struct sql_execution *x, const struct sql_normal_query *query);
 /* Adds the columns that the draft lacks, and sets its text and its dependencies. */

@@ -4,7 +4,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-#include "proto/cluster_version.h"
 #include "sql/constraints/key_checks.h"
 #include "sql/core/sql_check.h"
 #include "sql/dml/buckets/frozen_selection.h"
@@ -41,15 +40,8 @@ void table_draft_begin(struct table_draft *d, struct sql_execution *x, enum tabl
 bool table_draft_create(struct table_draft *d, struct sql_execution *x, enum table_kind kind,
                         const char *database, const char *name)
 {
-    static const char *const features[] = {
-        [TABLE_REPLACING] = "a table with defaults, constraints or these types",
-        [TABLE_ORDINARY] = "a table without a time in its key",
-        [TABLE_HYPERTABLE] = "a hypertable",
-        [TABLE_VIEW] = "a view",
-        [TABLE_SEQUENCE] = "a sequence",
-    };
     *d = (struct table_draft){.x = x};
-    if (sql_failed(x->context) || !sql_relations_are_available(x->context, features[kind])) {
+    if (sql_failed(x->context)) {
         return false;
     }
     table_draft_begin(d, x, kind, database, name);
@@ -79,9 +71,7 @@ bool sql_relation_hold(struct sql_execution *x, const struct table *t)
 bool table_draft_change(struct table_draft *d, struct sql_execution *x, const struct table *t)
 {
     *d = (struct table_draft){.x = x, .before = t};
-    if (sql_failed(x->context) ||
-        !sql_relations_are_available(x->context, "this change of a table") ||
-        !sql_relation_hold(x, t)) {
+    if (sql_failed(x->context) || !sql_relation_hold(x, t)) {
         return false;
     }
     d->authority = sql_authority_of(x->context, t);
@@ -156,9 +146,7 @@ static const struct table *rewrite(struct table_draft *d)
     for (uint32_t i = 0; i < d->sources.count; i++) {
         sql_names_add(a, &converted, ((const struct field_source *)d->sources.items[i])->field);
     }
-    if (catalog_cluster_version(d->x->context->catalog) >= CLUSTER_VERSION_6) {
-        record_origins(d, converted);
-    }
+    record_origins(d, converted);
     return sql_relation_fill(d->x, d->before, table_ref(d->table), select, converted);
 }
 
@@ -170,7 +158,6 @@ static bool fills_kept_series(const struct table_draft *d, const struct field_so
     struct stored_index index;
     return source->value != NULL && find_column(d->table, source->field, &index) &&
            table_field(d->table, index).is_tag &&
-           catalog_cluster_version(catalog) >= CLUSTER_VERSION_4 &&
            (table_has_history(d->before) || sql_dependent_rollup(catalog, d->before, NULL) != NULL);
 }
 

@@ -2,15 +2,13 @@
 /* Recognizes the statements with which Telegraf adds a tag. */
 #include "sql/tables/telegraf_tags.h"
 
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/client_behaviour.h"
 #include "sql/transaction/transaction_state.h"
 
 static bool applies_to(const struct sql_execution *x, const struct table *t)
 {
-    return t != NULL && t->joins_rows && client_has(x->context, CLIENT_ADDS_TAGS_AS_COLUMNS) &&
-           catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_3;
+    return t != NULL && t->joins_rows && client_has(x->context, CLIENT_ADDS_TAGS_AS_COLUMNS);
 }
 
 struct sql_list telegraf_tags_adapt(struct sql_execution *x, const struct table *t,

@@ -4,7 +4,6 @@
  * A view stores its query in normal form, and has a field for each column. Whoever may read the
  * view gets its rows without a right on its tables. So only a user with ALL on the database, who may
  * read all of it, can give a view its query. */
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/functions/summaries/sql_summary.h"
 #include "sql/tables/table_changes.h"
@@ -117,16 +116,9 @@ static void add_column(struct table_draft *d, struct sql_column column)
 {
     struct sql_context *c = d->x->context;
     struct stored_index index;
-    uint32_t version = sql_type_info(column.type) == sql_type_info(SQL_TID)
-                           ? CLUSTER_VERSION_5
-                           : sql_summary_version(column.type);
     if (sql_type_info(column.type)->category == 'P') {
         sql_fail(c, SQLSTATE_INVALID_TABLE_DEFINITION, "column \"%s\" has pseudo-type %s",
                  column.name, sql_type_name(column.type));
-    } else if (catalog_cluster_version(c->catalog) < version) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_INVALID, version, "this type");
-        sql_fail(c, SQLSTATE_FEATURE_NOT_SUPPORTED, "column \"%s\": %s", column.name, e.text);
     } else if (find_column(d->table, column.name, &index)) {
         sql_fail(c, SQLSTATE_DUPLICATE_COLUMN, "column \"%s\" specified more than once",
                  column.name);
@@ -200,8 +192,7 @@ bool view_may_create(struct sql_execution *x, const char *database, const char *
         return false;
     }
     return database != NULL && sql_execution_newest_catalog(x, false) != NULL &&
-           sql_need_rights(c, c->target_rights, database, "") &&
-           sql_relations_are_available(c, what);
+           sql_need_rights(c, c->target_rights, database, "");
 }
 
 void draft_set_view_query(struct table_draft *d, const struct sql_normal_query *query)

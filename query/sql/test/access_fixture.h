@@ -20,10 +20,10 @@ UNUSED_OK static void session_connect_as(struct session_client *c, struct sessio
     session_connect_with(c, n, parameters, SQL_COUNT(parameters));
 }
 
-UNUSED_OK static void access_fixture_open_at(struct access_fixture *f, uint32_t cluster_version)
+UNUSED_OK static void access_fixture_open(struct access_fixture *f)
 {
     static const char *const tables[] = {"d.t", "d.u", "other.t"};
-    session_node_open_at(&f->node, cluster_version);
+    session_node_open(&f->node);
     session_connect(&f->root, &f->node);
     EXPECT_RUN(&f->root, "CREATE DATABASE other", "CREATE DATABASE");
     for (size_t i = 0; i < SQL_COUNT(tables); i++) {
@@ -32,9 +32,7 @@ UNUSED_OK static void access_fixture_open_at(struct access_fixture *f, uint32_t 
                        "CREATE TABLE %s (ts timestamptz NOT NULL, v int8) TAGS (k text NOT NULL, "
                        "g text) PRIMARY TAGS (k); INSERT INTO %s VALUES (1, 10, 'a'), (2, 20, 'b')",
                        tables[i], tables[i]);
-        EXPECT_RUN(&f->root, text,
-                   cluster_version < 3 ? "CREATE TABLE\nINSERT 0 2"
-                                       : "NOTICE 00000\nCREATE TABLE\nINSERT 0 2");
+        EXPECT_RUN(&f->root, text, "NOTICE 00000\nCREATE TABLE\nINSERT 0 2");
     }
     EXPECT_RUN(&f->root, "CREATE USER root PASSWORD 'r'", "NOTICE 00000\nCREATE ROLE");
     session_disconnect(&f->root);
@@ -43,11 +41,6 @@ UNUSED_OK static void access_fixture_open_at(struct access_fixture *f, uint32_t 
     EXPECT_RUN(&f->root, "CREATE USER ann PASSWORD 'a'", "CREATE ROLE");
     session_connect_as(&f->ann, &f->node, "ann");
     REQUIRE(f->ann.session != NULL);
-}
-
-UNUSED_OK static void access_fixture_open(struct access_fixture *f)
-{
-    access_fixture_open_at(f, 2);
 }
 
 UNUSED_OK static void access_fixture_close(struct access_fixture *f)

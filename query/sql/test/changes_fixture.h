@@ -23,18 +23,13 @@ struct changes {
     struct session_client other;
 };
 
-UNUSED_OK static struct session_client *changes_open_at(struct changes *f, uint32_t version)
+UNUSED_OK static struct session_client *changes_open(struct changes *f)
 {
-    session_node_open_at(&f->node, version);
+    session_node_open(&f->node);
     session_connect(&f->client, &f->node);
     session_connect(&f->other, &f->node);
     RUN(&f->client, "CREATE TABLE a " DEFINITION "; CREATE TABLE b " DEFINITION);
     return &f->client;
-}
-
-UNUSED_OK static struct session_client *changes_open(struct changes *f)
-{
-    return changes_open_at(f, 2);
 }
 
 UNUSED_OK static void changes_close(struct changes *f)

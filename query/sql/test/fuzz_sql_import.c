@@ -42,7 +42,7 @@ static void load_history(struct bytes record)
 {
     struct session_fixture f;
     struct session_client *c = &f.client;
-    session_node_open_at(&f.node, 6);
+    session_node_open(&f.node);
     session_connect(c, &f.node);
     static const char *const setup[] = {
         "CREATE TABLE r (ts timestamptz PRIMARY KEY, v int)",
@@ -83,7 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                      (struct export_piece){EXPORT_DATA, bytes_of(data + start, size - start)});
     struct session_fixture f;
     struct session_client *c = &f.client;
-    session_node_open_at(&f.node, 3);
+    session_node_open(&f.node);
     session_connect(c, &f.node);
     import(c, "IMPORT FROM STDIN", buf_bytes(&pieces));
     import(c, "IMPORT FROM STDIN INTO m", buf_bytes(&pieces));

@@ -49,7 +49,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const uint8_t *zero = memchr(data, 0, size);
     size_t text_size = zero != NULL ? (size_t)(zero - data) : size;
     struct session_fixture f;
-    session_node_open_at(&f.node, data[0] == '-' ? 2 : (data[0] == '/' ? 4 : 3));
+    session_node_open(&f.node);
     f.node.tick_ms = 1;
     f.node.pool.limit = (size_t)4 * LIMIT_MIB;
     session_connect_with(&f.client, &f.node, parameters, SQL_COUNT(parameters));

@@ -29,7 +29,7 @@ UNUSED_OK static void kinds_expect(const char *const (*cases)[2], size_t count)
 {
     for (int kind = 0; kind < TESTED_KIND_COUNT; kind++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         kinds_create(c, kind);
         for (size_t i = 0; i < count; i++) {
             test_context("kind %d: %s", kind, cases[i][0]);

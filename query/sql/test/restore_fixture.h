@@ -58,7 +58,7 @@ UNUSED_OK static void restore_fixture_back_up(struct restore_fixture *f)
 UNUSED_OK static struct session_client *restore_fixture_open(struct restore_fixture *f,
                                                              const char *statements)
 {
-    struct session_client *c = tables_fixture_open_at(&f->session, 5);
+    struct session_client *c = session_fixture_open(&f->session);
     f->session.node.store.audits = true;
     f->backups.open = open_backup;
     c->session->backend.backups = &f->backups;

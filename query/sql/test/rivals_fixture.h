@@ -18,7 +18,7 @@ struct rivals {
 UNUSED_OK static void rivals_open(struct rivals *r, const char *reference)
 {
     char text[512];
-    session_node_open_at(&r->node, 3);
+    session_node_open(&r->node);
     session_connect(&r->a, &r->node);
     session_connect(&r->b, &r->node);
     (void)snprintf(text, sizeof text,

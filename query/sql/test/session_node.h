@@ -214,20 +214,19 @@ static bool session_node_is_cut_off(void *self)
     return node_of(self)->cut_off;
 }
 
+/* An older version serves only to make the data for a test of its conversion. */
 UNUSED_OK static void session_node_open_at(struct session_node *n, uint32_t cluster_version)
 {
     *n = (struct session_node){.store = fixture_open(false),
                                .pool = {.limit = SIZE_MAX},
                                .now_ns = INT64_C(1704164645000000000)};
     n->spill = (struct sql_spill_space){.io = n->store.io, .dir = "spill", .size_max = UINT64_MAX};
-    if (cluster_version > 1) {
-        EXPECT_OK(raise_cluster_version(&n->store, cluster_version));
-    }
+    EXPECT_OK(raise_cluster_version(&n->store, cluster_version));
 }
 
 UNUSED_OK static void session_node_open(struct session_node *n)
 {
-    session_node_open_at(n, 2);
+    session_node_open_at(n, CLUSTER_VERSION_MAX);
 }
 
 UNUSED_OK static void session_node_close(struct session_node *n)

@@ -7,19 +7,6 @@
 #include "sql/test/session_fixture.h"
 #include "tsdb/catalog/table_field.h"
 
-UNUSED_OK static struct session_client *tables_fixture_open_at(struct session_fixture *f,
-                                                               uint32_t cluster_version)
-{
-    session_node_open_at(&f->node, cluster_version);
-    session_connect(&f->client, &f->node);
-    return &f->client;
-}
-
-UNUSED_OK static struct session_client *tables_fixture_open(struct session_fixture *f)
-{
-    return tables_fixture_open_at(f, 3);
-}
-
 UNUSED_OK static void tables_prepare(struct session_client *c, const char *text,
                                      struct test_place place)
 {

@@ -24,7 +24,7 @@ UNUSED_OK static void expect_too_many_to_load(struct fixture *store)
 
 UNUSED_OK static struct session_client *open_pair(struct changes *f)
 {
-    struct session_client *c = changes_open_at(f, CLUSTER_VERSION_5);
+    struct session_client *c = changes_open(f);
     struct fixture *store = &f->node.store;
     EXPECT_OK(set_setting(store, "ts.series.retire_min_count", "0"));
     EXPECT_OK(set_setting(store, "ts.series.retire_after", "1ms"));

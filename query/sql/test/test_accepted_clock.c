@@ -15,7 +15,7 @@
 
 static struct session_client *open_retained(struct session_fixture *f, const char *table)
 {
-    return views_fixture_open(f, 5, table,
+    return views_fixture_open(f, table,
                               DAYS ";" STACKED ";" STATES "; ALTER TABLE r SET RETENTIONS = 1y");
 }
 

@@ -135,7 +135,7 @@ TEST(access_statements, grants_are_listed_and_change_all_or_none)
     EXPECT_RUN(&f.root, "REVOKE admin FROM root", "ERROR 55000");
     EXPECT_RUN(&f.root, "BEGIN; GRANT UPDATE ON t TO ann; ROLLBACK",
                "BEGIN\nGRANT\nWARNING 01000\nROLLBACK");
-    EXPECT_RUN(&f.root, "DROP TABLE u; GRANT UPDATE ON t TO ann", "DROP TABLE\nERROR 25001");
+    EXPECT_RUN(&f.root, "DROP TABLE u; GRANT UPDATE ON t TO ann", "DROP TABLE\nGRANT");
     access_fixture_close(&f);
 }
 
@@ -155,16 +155,4 @@ TEST(access_statements, a_token_is_shown_once_and_can_be_dropped)
     EXPECT_RUN(&f.root, "DROP TOKEN agent", "ERROR 42704");
     EXPECT_RUN(&f.root, "DROP TOKEN agent FOR ann; SHOW TOKENS FOR ann", "DROP TOKEN");
     access_fixture_close(&f);
-}
-
-TEST(access_statements, cluster_version_1_has_no_users)
-{
-    struct session_node node;
-    struct session_client c;
-    session_node_open_at(&node, 1);
-    session_connect(&c, &node);
-    EXPECT_RUN(&c, "CREATE USER root PASSWORD 'r'", "ERROR 55000");
-    EXPECT_CONTAINS(c.message, "tidemark upgrade finalize");
-    session_disconnect(&c);
-    session_node_close(&node);
 }

@@ -17,7 +17,7 @@ static void expire_now(struct session_fixture *f)
 /* The series a has 736 rows with v = 1, and b has one expired row with v = 100000. */
 static struct session_client *open_expired(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = views_fixture_open(f, 5, table, KEEP);
+    struct session_client *c = views_fixture_open(f, table, KEEP);
     PREPARE(c, "INSERT INTO r VALUES ('2023-08-01Z', 100000, 'b')");
     lead_and_expire(&f->node);
     EXPECT_RUN(c, HAS_EXPIRED, "SET\nf\nRESET");
@@ -30,7 +30,7 @@ static struct session_client *open_expired(struct session_fixture *f, const char
 TEST(alter_history, columns_of_all_types_come_and_go)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, KEEP);
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, KEEP);
     PREPARE(c, "ALTER TABLE r ADD s text, ADD x float4, ADD y float8, ADD b bool, ADD TAG g text");
     PREPARE(c, "INSERT INTO r (ts, k, s, x, y, b) VALUES ('2023-07-04Z', 'b', 'one', 1.5, 1e308, "
                "true), ('2023-07-04 1:00Z', 'b', 'two', 'NaN', 1e308, false)");
@@ -54,7 +54,7 @@ TEST(alter_history, columns_of_all_types_come_and_go)
 TEST(alter_history, a_column_that_leaves_except_gets_the_history_of_its_rows)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, KEEP " EXCEPT (v)");
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, KEEP " EXCEPT (v)");
     PREPARE(c, "BEGIN; " KEEP);
     EXPECT_RUN(c, TOTALS("sum(v)"), "736");
     PREPARE(c, "COMMIT");
@@ -94,7 +94,7 @@ TEST(alter_history, a_rewrite_converts_numbers_and_restarts_the_rest)
         {"ALTER TABLE r DROP k", "WARNING 01000\nWARNING 01000\nALTER TABLE"},
         {TOTALS("sum(v)"), "100736"},
         {"ALTER TABLE r ALTER v TYPE float8 USING v * 2", "WARNING 01000\nALTER TABLE"},
-        {TOTALS("count(*), sum(v)"), "737|232"},
+        {TOTALS("count(*), sum(v)"), "WARNING 01000\n737|232"},
         {"SELECT relname FROM pg_stat_materialized_views", "r@1d\nr@7d"},
     };
     struct session_fixture f;
@@ -109,11 +109,13 @@ TEST(alter_history, deletes_by_tags_remove_history_and_purges_keep_it)
         {"DELETE FROM r WHERE true AND ts < '2023-12-10 7:00Z'", "DELETE 30"},
         {"DELETE FROM r WHERE false", "DELETE 0"},
         {"DELETE FROM r WHERE k = 'b' AND ts < '2023-09-01Z'", "DELETE 0\nWARNING 01000"},
-        {TOTALS("sum(v)"), "100736"},
-        {"BEGIN; DELETE FROM r WHERE k = 'b'; " TOTALS("sum(v)"), "BEGIN\nDELETE 0\n736"},
-        {"TRUNCATE r; " TOTALS("sum(v)") "; ROLLBACK", "TRUNCATE TABLE\nNULL\nROLLBACK"},
+        {TOTALS("sum(v)"), "WARNING 01000\n100736"},
+        {"BEGIN; DELETE FROM r WHERE k = 'b'; " TOTALS("sum(v)"),
+         "BEGIN\nDELETE 0\nWARNING 01000\n736"},
+        {"TRUNCATE r; " TOTALS("sum(v)") "; ROLLBACK",
+         "TRUNCATE TABLE\nWARNING 01000\nNULL\nROLLBACK"},
         {"DELETE FROM r WHERE k = 'a' AND ts >= '2023-11-01Z' AND ts < '2023-11-03Z'", "DELETE 0"},
-        {TOTALS("sum(v)"), "100728"},
+        {TOTALS("sum(v)"), "WARNING 01000\n100728"},
         {"DELETE FROM r WHERE k LIKE 'b%'", "DELETE 0"},
         {TOTALS("sum(v)"), "728"},
         {"TRUNCATE r", "TRUNCATE TABLE"},
@@ -128,7 +130,7 @@ TEST(alter_history, deletes_by_tags_remove_history_and_purges_keep_it)
 TEST(alter_history, a_table_that_is_too_wide_keeps_its_rows_until_except_narrows_it)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     struct buf text = {0};
     buf_printf(&text, "CREATE TABLE r (ts timestamptz PRIMARY KEY");
     for (int i = 0; i <= HISTORY_COLUMNS_MAX; i++) {
@@ -156,7 +158,7 @@ TEST(alter_history, history_takes_over_the_frozen_buckets_of_a_view)
     for (int is_late = 0; is_late < 2; is_late++) {
         struct session_fixture f;
         struct session_client *c =
-            views_fixture_open(&f, 5, REPLACING_TABLE, VIEW_OF("hours", "'1 hour', ts"));
+            views_fixture_open(&f, REPLACING_TABLE, VIEW_OF("hours", "'1 hour', ts"));
         PREPARE(c, "ALTER TABLE r SET RETENTIONS 40d");
         lead_and_expire(&f.node);
         EXPECT_RUN(c, "ALTER TABLE r LOAD HISTORY FROM hours", "ERROR 55000");
@@ -177,7 +179,7 @@ TEST(alter_history, drop_history_still_drops_a_column_of_that_name)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 5, REPLACING_TABLE, "ALTER TABLE r ADD history text; " KEEP);
+        views_fixture_open(&f, REPLACING_TABLE, "ALTER TABLE r ADD history text; " KEEP);
     EXPECT_RUN(c, "ALTER TABLE r DROP HISTORY", "ERROR 42702");
     PREPARE(c, "ALTER TABLE r DROP ALL HISTORY; ALTER TABLE r DROP history");
     EXPECT(stored_table(&f, "r")->column_count == 2 && !table_has_history(stored_table(&f, "r")));
@@ -203,27 +205,22 @@ TEST(alter_history, a_view_that_is_created_after_an_expiry_warns_that_it_is_shor
 
 TEST(alter_history, a_cast_of_a_long_numeric_converts_what_both_types_store)
 {
-    static const char *const cases[][3] = {
-        {"numeric", "1|100000|100000", "omits sum"},
-        {"numeric(30, 2)", "1|100000.00|100000.00", NULL},
-        {"float4", "0|100000|100000", "keeps only first and last"},
-        {"numeric", "0|100000|100000", "omits sum"},
-        {"numeric(9, 1)", "0|100000.0|100000.0", "keeps only first and last"},
-        {"numeric", "0|100000.0|100000.0", "omits sum"},
-        {"uint64", "0|100000|100000", "keeps only first and last"},
-        {"numeric", "0|100000|100000", "omits sum"},
+    static const char *const cases[][2] = {
+        {"numeric", "1|100000|100000"},
+        {"numeric(30, 2)", "1|100000.00|100000.00"},
+        {"float4", "1|100000|100000"},
+        {"numeric", "1|100000|100000"},
+        {"numeric(9, 1)", "1|100000.0|100000.0"},
+        {"numeric", "1|100000.0|100000.0"},
+        {"uint64", "1|100000|100000"},
+        {"numeric", "1|100000|100000"},
     };
     struct session_fixture f;
     struct session_client *c = open_expired(&f, REPLACING_TABLE);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char text[64];
         (void)snprintf(text, sizeof text, "ALTER TABLE r ALTER v TYPE %s", cases[i][0]);
-        if (cases[i][2] != NULL) {
-            PREPARE(c, text);
-            EXPECT_CONTAINS(c->message, cases[i][2]);
-        } else {
-            EXPECT_RUN(c, text, "ALTER TABLE");
-        }
+        PREPARE(c, text);
         EXPECT_RUN(c, TOTALS("count(v), first(v, ts), last(v, ts)") " AND k = 'b'", cases[i][1]);
     }
     EXPECT_CONTAINS(session_run(c, "ALTER TABLE r ALTER v TYPE int2"), "ERROR 22003");

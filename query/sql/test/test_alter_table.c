@@ -4,7 +4,7 @@
 
 static struct session_client *open_filled(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c,
             "CREATE TABLE t (a int, b text); INSERT INTO t VALUES (1, 'x'), (2, 'y'), (2, NULL)");
     return c;
@@ -182,7 +182,7 @@ TEST(alter_table, an_identity_is_added_changed_and_dropped)
 TEST(alter_table, a_rename_reaches_every_text_that_has_the_name)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(
         c,
         "CREATE TABLE t (abs serial PRIMARY KEY CHECK (abs(t.abs) < 9), b text CHECK (b <> 'abs'));"
@@ -218,7 +218,7 @@ TEST(alter_table, a_time_series_table_takes_the_new_forms_in_its_transaction)
         {"SELECT host, site, u FROM m; SHOW RETENTIONS ON TABLE m", "a|x|2020-01-02\nm|36500d"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "INSERT INTO m (time, host, rack, i) VALUES (now(), 'a', 1, 7)");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

@@ -16,11 +16,10 @@
 #define JULY "SELECT sum(n) FROM h WHERE true" OLD
 
 /* The series a, b and c have 124 rows each in July, which is frozen. Only a has the plan '1'. */
-static struct session_client *open_plans(struct session_fixture *f, uint32_t version,
-                                         const char *views)
+static struct session_client *open_plans(struct session_fixture *f, const char *views)
 {
     test_context("%s", views);
-    struct session_client *c = views_fixture_open(f, version, TAGGED, CUSTOMERS);
+    struct session_client *c = views_fixture_open(f, TAGGED, CUSTOMERS);
     PREPARE(c, views);
     lead(&f->node);
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-08-01Z')");
@@ -33,25 +32,21 @@ static struct session_client *open_plans(struct session_fixture *f, uint32_t ver
 
 TEST(bind_buckets, delete_reaches_the_selected_series_whatever_the_view_shows)
 {
-    static const struct {
-        uint32_t version;
-        const char *views;
-    } cases[] = {
-        {3, VIEW("h") DAY "k, sum(v) n FROM r WHERE plan = '1' GROUP BY 1, 2"},
-        {3, VIEW("h") DAY "sum(v) n FROM r WHERE plan = '1' GROUP BY 1"},
-        {3,
-         VIEW("h") DAY "k, sum(v) n FROM r GROUP BY 1, 2, plan HAVING plan = '1' AND sum(v) > 0"},
-        {3, VIEW("h") DAY
-         "k, sum(v) n, rank() OVER (ORDER BY k) FROM r WHERE plan = '1' GROUP BY 1, 2"},
-        {3, VIEW("low") DAY "plan, sum(v) n FROM r GROUP BY 1, 2; " VIEW(
-                "h") "time_bucket('1 month', b) b, sum(n) n FROM low WHERE plan = '1' GROUP BY 1"},
-        {4, VIEW("h") DAY "k, sum(v * v) n FROM r WHERE plan = '1' AND v > 0 GROUP BY 1, 2"},
-        {4, VIEW("low") DAY "v, count(*) n FROM r WHERE plan = '1' GROUP BY 1, 2; " VIEW(
-                "h") "time_bucket('1 month', b) b, sum(n) n FROM low WHERE v = 1 GROUP BY 1"},
+    static const char *const cases[] = {
+        (VIEW("h") DAY "k, sum(v) n FROM r WHERE plan = '1' GROUP BY 1, 2"),
+        (VIEW("h") DAY "sum(v) n FROM r WHERE plan = '1' GROUP BY 1"),
+        (VIEW("h") DAY "k, sum(v) n FROM r GROUP BY 1, 2, plan HAVING plan = '1' AND sum(v) > 0"),
+        (VIEW("h") DAY
+         "k, sum(v) n, rank() OVER (ORDER BY k) FROM r WHERE plan = '1' GROUP BY 1, 2"),
+        (VIEW("low") DAY "plan, sum(v) n FROM r GROUP BY 1, 2; " VIEW(
+            "h") "time_bucket('1 month', b) b, sum(n) n FROM low WHERE plan = '1' GROUP BY 1"),
+        (VIEW("h") DAY "k, sum(v * v) n FROM r WHERE plan = '1' AND v > 0 GROUP BY 1, 2"),
+        (VIEW("low") DAY "v, count(*) n FROM r WHERE plan = '1' GROUP BY 1, 2; " VIEW(
+            "h") "time_bucket('1 month', b) b, sum(n) n FROM low WHERE v = 1 GROUP BY 1"),
     };
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
-        struct session_client *c = open_plans(&f, cases[i].version, cases[i].views);
+        struct session_client *c = open_plans(&f, cases[i]);
         EXPECT_RUN(c, "DELETE FROM h WHERE k = 'a'", "ERROR 55000");
         EXPECT_RUN(c, "DELETE FROM h WHERE k = 'b' AND n IS NULL", "ERROR 0A000");
         EXPECT_RUN(c, "DELETE FROM h WHERE k = 'b'", "DELETE 0");
@@ -71,7 +66,7 @@ TEST(bind_buckets, deleted_times_and_groups_do_not_return_with_a_change_of_tags)
 {
     struct session_fixture f;
     struct session_client *c =
-        open_plans(&f, 4, VIEW("h") DAY "count(*) n FROM r WHERE plan = '1' GROUP BY 1, v");
+        open_plans(&f, VIEW("h") DAY "count(*) n FROM r WHERE plan = '1' GROUP BY 1, v");
     EXPECT_RUN(c, "WITH h AS (SELECT 1) DELETE FROM h WHERE h.b < '2023-07-02Z'", "DELETE 1");
     EXPECT_RUN(c, "DELETE FROM h WHERE v = 2", "DELETE 0");
     EXPECT_RUN(c, "DELETE FROM h WHERE v = 1", "ERROR 55000");
@@ -85,7 +80,7 @@ TEST(bind_buckets, deleted_times_and_groups_do_not_return_with_a_change_of_tags)
 TEST(bind_buckets, a_subquery_selects_only_its_series)
 {
     struct session_fixture f;
-    struct session_client *c = open_plans(&f, 4, VIEW_OF("h", "'1 day', ts"));
+    struct session_client *c = open_plans(&f, VIEW_OF("h", "'1 day', ts"));
     PREPARE(c, "CREATE TABLE gone AS SELECT 'b' AS who");
     EXPECT_RUN(c, "DELETE FROM h WHERE k IN (SELECT who FROM gone)" OLD, "DELETE 31");
     EXPECT_RUN(c, JULY, "248");
@@ -97,7 +92,7 @@ TEST(bind_buckets, a_subquery_selects_only_its_series)
 TEST(bind_buckets, a_subquery_cannot_read_a_tag_that_the_view_lacks)
 {
     struct session_fixture f;
-    struct session_client *c = open_plans(&f, 4, VIEW("h") DAY "sum(v) n FROM r GROUP BY 1");
+    struct session_client *c = open_plans(&f, VIEW("h") DAY "sum(v) n FROM r GROUP BY 1");
     PREPARE(c, "CREATE TABLE gone AS SELECT 'b' AS who");
     EXPECT_RUN(c, "DELETE FROM h WHERE k IN (SELECT k FROM h)" OLD, "ERROR 42703");
     EXPECT_RUN(c, JULY, "372");
@@ -110,7 +105,7 @@ TEST(bind_buckets, a_condition_that_fails_for_a_hidden_series_deletes_the_shown_
 {
     struct session_fixture f;
     struct session_client *c = open_plans(
-        &f, 4, VIEW("h") DAY "plan::int p, sum(v) n FROM r WHERE plan <> 'free' GROUP BY 1, 2");
+        &f, VIEW("h") DAY "plan::int p, sum(v) n FROM r WHERE plan <> 'free' GROUP BY 1, 2");
     EXPECT_RUN(c, "DELETE FROM h WHERE p / 0 = 1" OLD, "ERROR 22012");
     EXPECT_RUN(c, "DELETE FROM h WHERE p = 1" OLD, "WARNING 01000\nDELETE 31");
     PREPARE(c, SHOW_ALL);
@@ -122,9 +117,8 @@ TEST(bind_buckets, delete_reaches_the_rest_of_an_expired_month)
 {
     struct session_fixture f;
     struct session_client *c =
-        open_plans(&f, 4,
-                   VIEW_OF("h", "'1 month', ts") "; " VIEW(
-                       "years") "time_bucket('1 year', b) b, k, sum(n) n FROM h GROUP BY 1, 2");
+        open_plans(&f, VIEW_OF("h", "'1 month', ts") "; " VIEW(
+                           "years") "time_bucket('1 year', b) b, k, sum(n) n FROM h GROUP BY 1, 2");
     PREPARE(c, "ALTER MATERIALIZED VIEW h SET RETENTIONS 170d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "SELECT count(*) FROM h WHERE true" OLD, "0");
@@ -138,7 +132,7 @@ TEST(bind_buckets, delete_reaches_the_rest_of_an_expired_month)
 TEST(bind_buckets, only_a_reader_of_the_table_reaches_what_the_view_hides)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     PREPARE(&f.root,
             VIEW("h") DAY "sum(v) n FROM t WHERE g = 'x' GROUP BY 1; GRANT ALL ON h TO ann");
     PREPARE(&f.root, "INSERT INTO t (ts, k) VALUES (now(), 'a'), (now(), 'b')");

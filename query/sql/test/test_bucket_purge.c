@@ -8,7 +8,7 @@
 
 static struct session_client *open_days(struct session_fixture *f, const char *table)
 {
-    return views_fixture_open(f, 4, table,
+    return views_fixture_open(f, table,
                               DAYS "; ALTER MATERIALIZED VIEW days SET (start_offset = '1 month')");
 }
 

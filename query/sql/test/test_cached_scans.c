@@ -72,7 +72,6 @@ static void play(const char *definition)
     struct session_node n;
     struct session_client c;
     session_node_open(&n);
-    EXPECT_OK(raise_cluster_version(&n.store, CLUSTER_VERSION_4));
     n.helpers = &helpers;
     session_connect(&c, &n);
     change(&c, definition);
@@ -110,7 +109,6 @@ TEST(cached_scans, sessions_share_the_sample_of_a_large_table)
     struct session_client first;
     struct session_client second;
     session_node_open(&n);
-    EXPECT_OK(raise_cluster_version(&n.store, CLUSTER_VERSION_4));
     session_connect(&first, &n);
     session_connect(&second, &n);
     change(&first, "CREATE TABLE t AS SELECT i::text s FROM generate_series(1, 66000) i");

@@ -16,7 +16,7 @@ enum { REPLACING, HYPERTABLE, ORDINARY };
 /* Ten rows with v from 1 to 10, and batches of three rows. */
 static struct session_client *open_with(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, table);
     PREPARE(c, "INSERT INTO t SELECT " TIME ", 1, i FROM generate_series(1, 10) i");
     PREPARE(c, "SET atomic_changes = off; SET change_batch_rows = 3");

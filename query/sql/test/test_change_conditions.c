@@ -6,7 +6,7 @@
 /* The table is named like its column, which is null in every second row. */
 static struct session_client *open_heat(struct changes *f)
 {
-    struct session_client *c = changes_open_at(f, CLUSTER_VERSION_5);
+    struct session_client *c = changes_open(f);
     EXPECT_OK(set_setting(&f->node.store, "xact_logged_delete_rows", "2"));
     RUN(c, "CREATE TABLE heat (ts timestamptz NOT NULL, heat int) TAGS (host text NOT NULL, site "
            "text) PRIMARY TAGS (host)");

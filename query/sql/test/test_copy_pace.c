@@ -18,7 +18,7 @@ static void retire_in_pause(void *self, uint64_t ms)
 /* 200 ended series have a row and a frozen bucket, and 200 more have only the bucket. */
 static struct session_client *open_history(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = views_fixture_open(f, 5, table, DAYS);
+    struct session_client *c = views_fixture_open(f, table, DAYS);
     PREPARE(c, "INSERT INTO r SELECT '2023-08-01Z', 1, 'p' || i FROM generate_series(1, 400) i; "
                "INSERT INTO r SELECT '2023-12-10Z', 1, 'p' || i FROM generate_series(1, 200) i; "
                "ALTER TABLE r SET RETENTIONS 29d");

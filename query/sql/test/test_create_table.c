@@ -18,7 +18,7 @@ TEST(create_table, constraints_get_the_names_of_postgresql_and_are_enforced)
         {"DELETE FROM p WHERE id = 1; SELECT count(*) FROM t", "DELETE 1\n0"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(
         c,
         "CREATE TABLE p (id serial PRIMARY KEY UNIQUE, name text COLLATE \"C\" NOT NULL UNIQUE, "
@@ -38,7 +38,7 @@ TEST(create_table, constraints_get_the_names_of_postgresql_and_are_enforced)
 TEST(create_table, a_time_in_the_key_makes_a_time_series_table_unless_keys_are_ordinary)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c,
                "BEGIN; CREATE TABLE a (ts timestamp, k int, PRIMARY KEY (k, ts)) RETENTIONS 9000d",
                "BEGIN\nNOTICE 00000\nCREATE TABLE");
@@ -68,19 +68,14 @@ TEST(create_table, a_time_series_table_takes_defaults_checks_and_foreign_keys)
         {"INSERT INTO t (device, v) VALUES (1, -1)", "ERROR 23514"},
         {"DELETE FROM p", "ERROR 23503"},
         {"CREATE TABLE n (ts timestamptz PRIMARY KEY, v int UNIQUE)", "ERROR 0A000"},
-        {"CREATE TABLE n (ts timestamptz PRIMARY KEY, a int, b int, CHECK (a < b))", "ERROR 0A000"},
         {"CREATE TABLE n (ts timestamptz PRIMARY KEY, a int CHECK (a > 0) TAG)", "ERROR 0A000"},
-        {"CREATE TABLE n (ts timestamptz, id serial, PRIMARY KEY (id, ts)) RETENTIONS 1d",
-         "ERROR 0A000"},
-        {"CREATE TABLE n (ts timestamptz, k serial, PRIMARY KEY (k, ts)) RETENTIONS 1d",
-         "ERROR 0A000"},
         {"CREATE TABLE n (ts timestamptz, k int REFERENCES p ON UPDATE CASCADE, PRIMARY KEY (k, "
          "ts))",
          "ERROR 0A000"},
         {"CREATE TABLE n (a int, ts timestamptz, FOREIGN KEY (a, ts) REFERENCES t)", "ERROR 0A000"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1)");
     EXPECT_RUN(c,
                "CREATE TABLE t (device int REFERENCES p, ts timestamptz DEFAULT now(), "
@@ -130,7 +125,7 @@ TEST(create_table, a_wrong_definition_has_the_state_of_postgresql_and_leaves_not
         {"AS SELECT 1 / (i - 3) AS a FROM generate_series(1, 5) i", "ERROR 22012"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id serial PRIMARY KEY, plain int, price numeric(9, 2) UNIQUE)");
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char *text = mem_format("CREATE TABLE t %s", cases[i][0]);
@@ -148,7 +143,7 @@ TEST(create_table, a_wrong_definition_has_the_state_of_postgresql_and_leaves_not
 TEST(create_table, the_columns_of_a_foreign_key_may_have_any_order)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (a int, b text, PRIMARY KEY (a, b)); INSERT INTO p VALUES (1, 'x');"
                "CREATE TABLE t (b varchar(3), a bigint, FOREIGN KEY (b, a) REFERENCES p (b, a) "
                "MATCH FULL DEFERRABLE INITIALLY DEFERRED)");
@@ -161,7 +156,7 @@ TEST(create_table, the_columns_of_a_foreign_key_may_have_any_order)
 TEST(create_table, a_query_or_another_table_gives_the_columns)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c,
                "CREATE TABLE a (n) AS SELECT i, 'x'::varchar(2) AS s FROM generate_series(1, 2) i",
                "SELECT 2");
@@ -181,33 +176,10 @@ TEST(create_table, a_query_or_another_table_gives_the_columns)
     session_fixture_close(&f);
 }
 
-TEST(create_table, the_new_forms_need_cluster_version_3)
-{
-    static const char *const statements[] = {
-        "CREATE TABLE t (a int)",
-        "CREATE TABLE t (ts timestamptz PRIMARY KEY DEFAULT now())",
-        "CREATE TABLE t AS SELECT 1",
-        "CREATE SEQUENCE s",
-        "CREATE INDEX ON m (i)",
-        "COMMENT ON TABLE m IS 'x'",
-        "ALTER TABLE m RENAME TO t",
-        "ALTER TABLE m ADD CHECK (i > 0)",
-        "ALTER TABLE m DROP i, ADD n int DEFAULT 1",
-    };
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    for (size_t i = 0; i < SQL_COUNT(statements); i++) {
-        test_context("%s", statements[i]);
-        EXPECT_RUN(c, statements[i], "ERROR 55000");
-        EXPECT(strstr(c->message, "tidemark upgrade finalize") != NULL);
-    }
-    session_fixture_close(&f);
-}
-
 TEST(create_table, its_printed_form_adds_a_repeated_key_afterwards)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE a (id int PRIMARY KEY); ALTER TABLE a ADD UNIQUE (id)");
     EXPECT_CONTAINS(session_run(c, "SHOW CREATE TABLE a"),
                     "ALTER TABLE a ADD CONSTRAINT a_id_key UNIQUE (id)");
@@ -222,7 +194,7 @@ TEST(create_table, a_tag_draws_from_a_sequence)
         {"INSERT INTO a VALUES (now(), 1, 9); SELECT sum(v) FROM a", "INSERT 0 1\n17"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE SEQUENCE s; CREATE TABLE a (ts timestamptz DEFAULT now(), "
                "k int DEFAULT nextval('s'), v int, PRIMARY KEY (ts, k));"
                "CREATE TABLE b (ts timestamptz, k int GENERATED ALWAYS AS IDENTITY, n serial TAG, "
@@ -230,10 +202,6 @@ TEST(create_table, a_tag_draws_from_a_sequence)
     EXPECT_CASES(c, cases);
     PREPARE(c, "ALTER TABLE b DROP n");
     EXPECT_CONTAINS(session_run(c, "SHOW CREATE TABLE b"), "RETENTIONS"); /* keeps it replacing */
-    session_fixture_close(&f);
-    c = tables_fixture_open(&f);
-    EXPECT_RUN(c, "CREATE TABLE b (ts timestamptz PRIMARY KEY, n serial TAG)", "ERROR 0A000");
-    EXPECT_CONTAINS(c->message, "cluster version 4");
     session_fixture_close(&f);
 }
 
@@ -246,15 +214,9 @@ TEST(create_table, the_comment_that_marks_a_tag_can_be_removed)
         {"COMMENT ON COLUMN r.k IS 'tag (primary)'" TAG_COMMENT, "COMMENT\ntag (primary)"},
         {"COMMENT ON COLUMN r.k IS ''" TAG_COMMENT, "COMMENT\nNULL"},
     };
-    for (uint32_t version = 3; version <= 4; version++) {
-        struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, version);
-        PREPARE(c, "CREATE TABLE r (ts timestamptz, k text, PRIMARY KEY (ts, k))");
-        if (version == 3) {
-            EXPECT_RUN(c, cases[0][0], "WARNING 01000\nCOMMENT\ntag (primary)");
-        } else {
-            EXPECT_CASES(c, cases);
-        }
-        session_fixture_close(&f);
-    }
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE r (ts timestamptz, k text, PRIMARY KEY (ts, k))");
+    EXPECT_CASES(c, cases);
+    session_fixture_close(&f);
 }

@@ -10,7 +10,7 @@
 
 static struct session_client *open_fixture(struct session_fixture *f)
 {
-    session_node_open_at(&f->node, 4);
+    session_node_open(&f->node);
     session_connect(&f->client, &f->node);
     return &f->client;
 }
@@ -66,11 +66,11 @@ TEST(database_settings, they_are_set_replaced_reset_and_listed)
         {"ALTER DATABASE d SET search_path TO DEFAULT; ALTER DATABASE d RESET jit; " STORED,
          "ALTER DATABASE\nALTER DATABASE\nd|0|{a.b=}"},
         {"ALTER DATABASE d SET RETENTIONS = 1d; " STORED,
-         "NOTICE 00000\nNOTICE 00000\nALTER DATABASE\nd|0|{a.b=}"},
-        {"ALTER DATABASE d RESET ALL; " STORED, "ALTER DATABASE"},
+         "NOTICE 00000\nNOTICE 00000\nALTER DATABASE\nd|0|{a.b=,retentions=1d}"},
+        {"ALTER DATABASE d RESET ALL; " STORED, "ALTER DATABASE\nd|0|{retentions=1d}"},
         {"CREATE DATABASE e; ALTER DATABASE e SET jit = on; DROP DATABASE e",
          "CREATE DATABASE\nALTER DATABASE\nDROP DATABASE"},
-        {"CREATE DATABASE e; " STORED, "CREATE DATABASE"},
+        {"CREATE DATABASE e; " STORED, "CREATE DATABASE\nd|0|{retentions=1d}"},
     };
     struct session_fixture f;
     struct session_client *c = open_fixture(&f);
@@ -100,10 +100,6 @@ TEST(database_settings, what_a_session_could_not_set_is_refused)
     struct session_fixture f;
     struct session_client *c = open_fixture(&f);
     EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-    c = tables_fixture_open(&f);
-    EXPECT_RUN(c, "ALTER DATABASE d SET jit = on", "ERROR 55000");
-    EXPECT_CONTAINS(c->message, "cluster version 4");
     session_fixture_close(&f);
 }
 

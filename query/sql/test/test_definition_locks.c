@@ -30,7 +30,6 @@ TEST(definition_locks, harmless_ddl_on_a_plain_table_does_not_wait)
     for (size_t i = 0; i < SQL_COUNT(statements); i++) {
         struct rivals r;
         rivals_open(&r, "");
-        EXPECT_OK(raise_cluster_version(&r.node.store, CLUSTER_VERSION_6));
         EXPECT_DONE(&r.a, "CREATE TABLE t (ts timestamptz, k text, v int, PRIMARY KEY (ts, k))");
         EXPECT_DONE(&r.b, "BEGIN; " NEW_ROW);
         EXPECT_DONE(&r.a, statements[i]);
@@ -43,7 +42,6 @@ TEST(definition_locks, a_view_of_a_hypertable_with_rows_does_not_wait)
 {
     struct rivals r;
     rivals_open(&r, "");
-    EXPECT_OK(raise_cluster_version(&r.node.store, CLUSTER_VERSION_6));
     EXPECT_DONE(&r.a, "CREATE TABLE t (ts timestamptz, k text, v int) WITH (tsdb.hypertable)");
     EXPECT_DONE(&r.b, NEW_ROW);
     EXPECT_DONE(&r.b, "BEGIN; " NEW_ROW);

@@ -4,7 +4,7 @@
 TEST(dependent_keys, only_the_whole_primary_key_of_its_own_scan_determines_a_text)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int, b text, name varchar(9), PRIMARY KEY (a, b))");
     PREPARE(c, "INSERT INTO t VALUES (1, 'x', 'p'), (1, 'y', 'q'), (2, 'x', NULL)");
     EXPECT_RUN(c,

@@ -7,7 +7,7 @@ TEST(dumped_history, a_record_needs_its_whole_census)
 {
     struct session_fixture f;
     struct session_client *c = &f.client;
-    session_node_open_at(&f.node, CLUSTER_VERSION_6);
+    session_node_open(&f.node);
     session_connect(c, &f.node);
     PREPARE(c, "CREATE TABLE r (ts timestamptz PRIMARY KEY, v int)");
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 1d FOREVER");

@@ -32,7 +32,7 @@ TEST(earlier_changes, setting_a_tag_updates_the_rows_of_its_series)
          "UPDATE 1\na|x\nb|y"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(
         c,
         "CREATE TABLE r (ts timestamptz, v int) TAGS (host text NOT NULL, rack text) PRIMARY "

@@ -11,7 +11,7 @@ TEST(edit_query, equal_rows_of_a_hypertable_each_change_once)
         {"DELETE FROM t USING generate_series(1, 3) WHERE v = 7" T_ROWS, "DELETE 2\n1a4 1b2 2a3"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, HYPERTABLE);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -24,7 +24,7 @@ TEST(edit_query, a_moved_row_replaces_another_under_every_rule)
                                         "SET CLUSTER SETTING ts.dedup.rule = 'discard'"};
     for (size_t i = 0; i < SQL_COUNT(rules); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         test_context("%s", rules[i]);
         PREPARE(c, rules[i]);
         PREPARE(c, "CHECKPOINT");
@@ -42,19 +42,17 @@ TEST(edit_query, a_moved_row_replaces_another_under_every_rule)
     }
 }
 
-TEST(edit_query, xmax_is_right_in_a_replacing_table_at_each_cluster_version)
+TEST(edit_query, xmax_is_right_in_a_replacing_table)
 {
-    for (uint32_t version = 1; version <= 5; version++) {
-        struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, version);
-        PREPARE(c, "CREATE TABLE t (ts timestamptz NOT NULL, v int) TAGS (k int NOT NULL) PRIMARY "
-                   "TAGS (k)");
-        PREPARE(c, "INSERT INTO t VALUES (to_timestamp(2), 0, 1)");
-        EXPECT_RUN(
-            c,
-            "WITH x AS (INSERT INTO t SELECT to_timestamp(n), n, 1 FROM generate_series(1, 3) n ON "
-            "CONFLICT (ts, k) DO UPDATE SET v = 2 RETURNING v, xmax) TABLE x ORDER BY v",
-            "1|0\n2|1\n3|0");
-        session_fixture_close(&f);
-    }
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE t (ts timestamptz NOT NULL, v int) TAGS (k int NOT NULL) PRIMARY "
+               "TAGS (k)");
+    PREPARE(c, "INSERT INTO t VALUES (to_timestamp(2), 0, 1)");
+    EXPECT_RUN(
+        c,
+        "WITH x AS (INSERT INTO t SELECT to_timestamp(n), n, 1 FROM generate_series(1, 3) n ON "
+        "CONFLICT (ts, k) DO UPDATE SET v = 2 RETURNING v, xmax) TABLE x ORDER BY v",
+        "1|0\n2|1\n3|0");
+    session_fixture_close(&f);
 }

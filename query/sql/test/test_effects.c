@@ -10,7 +10,7 @@ struct answer {
 
 static struct session_client *open_with_tables(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, "CREATE SEQUENCE s");
     PREPARE(c, "CREATE SEQUENCE other");
     PREPARE(c, "CREATE TABLE t (id int PRIMARY KEY, k int)");

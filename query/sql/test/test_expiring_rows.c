@@ -21,7 +21,7 @@ TEST(expiring_rows, every_way_to_shorten_a_retention_counts_them)
     for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
         struct session_fixture f;
         struct session_client *c =
-            views_fixture_open(&f, 4, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE, DAYS);
+            views_fixture_open(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE, DAYS);
         test_context("case %zu", i);
         PREPARE(c, cases[i / 2][0]);
         EXPECT_CONTAINS(c->message, cases[i / 2][1]);
@@ -32,7 +32,7 @@ TEST(expiring_rows, every_way_to_shorten_a_retention_counts_them)
 TEST(expiring_rows, a_retention_that_expires_no_further_row_gives_no_warning)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE, "SELECT");
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, "SELECT");
     EXPECT_RUN(c, "ALTER TABLE r SET RETENTIONS = 7MON", "ALTER TABLE");
     EXPECT_RUN(c, "ALTER TABLE r SET RETENTIONS = 6M", WARNING WARNING "ALTER TABLE");
     EXPECT_CONTAINS(c->message, "736 rows of \"r\" older than 6m");
@@ -56,7 +56,7 @@ TEST(expiring_rows, a_capital_m_names_the_unit_for_months)
         "ALTER SYSTEM SET checkpoint_timeout = '6M'",
     };
     struct session_fixture f;
-    session_node_open_at(&f.node, 4);
+    session_node_open(&f.node);
     session_connect(&f.client, &f.node);
     PREPARE(&f.client, "SET client_min_messages = warning");
     for (size_t i = 0; i < SQL_COUNT(statements); i++) {

@@ -10,7 +10,7 @@ TEST(explain_costs, costs_appear_only_under_the_setting)
         {"EXPLAIN (COSTS off) VALUES (1)", "Values"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, ORDINARY);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

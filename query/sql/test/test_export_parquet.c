@@ -35,7 +35,7 @@ static void expect_golden(struct transfer_fixture *f, const char *name, const ch
 TEST(export_parquet, every_type_has_the_bytes_that_the_readers_have_accepted)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     struct buf statements = {0};
     read_whole(TEST_DATA_DIR "/parquet/tables.sql", &statements);
     buf_put_u8(&statements, 0);
@@ -51,7 +51,7 @@ TEST(export_parquet, every_type_has_the_bytes_that_the_readers_have_accepted)
 TEST(export_parquet, a_database_has_directories_by_table_and_date)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY); CREATE VIEW v AS SELECT 1 AS one;"
                    "INSERT INTO t SELECT timestamptz '1969-12-31' + n * interval '0.8 s' "
                    "FROM generate_series(0, 108001) n;"
@@ -72,7 +72,7 @@ TEST(export_parquet, a_database_has_directories_by_table_and_date)
 TEST(export_parquet, the_option_hive_puts_every_file_of_a_time_series_below_two_keys)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY); CREATE TABLE o (first_day date);"
                    "INSERT INTO t VALUES ('0100-01-01 BC'), ('2026-03-14')");
     EXPECT_RUN(c, EXPORT("x") "DATABASE d WITH hive", "succeed");
@@ -103,7 +103,7 @@ TEST(export_parquet, the_option_hive_writes_uuids_and_times_as_text)
     static const char *const texts[] = {"00000000-0000-0000-0000-0000000000ab", "12:34:56.789",
                                         "{\"a\": 1}"};
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (u uuid, t time, j jsonb); INSERT INTO t VALUES "
                    "('000000000000000000000000000000ab', '12:34:56.789', '{\"a\":1}')");
     EXPECT_RUN(c, EXPORT("x") "TABLE t WITH hive, compression = none", "succeed");
@@ -119,7 +119,7 @@ TEST(export_parquet, the_option_hive_writes_uuids_and_times_as_text)
 TEST(export_parquet, the_option_hive_renames_what_a_reader_would_take_for_one_column)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, \"Last_Day\" int)");
     EXPECT_RUN(c, EXPORT("a") "SELECT 1 AS \"Été\", 2 AS \"été\"", "succeed");
     EXPECT_RUN(c, EXPORT("b") "SELECT 1 AS \"Été\", 2 AS \"été\" WITH hive",
@@ -133,7 +133,7 @@ TEST(export_parquet, the_option_hive_renames_what_a_reader_would_take_for_one_co
 TEST(export_parquet, a_materialized_view_is_written_like_a_table)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int);"
                    "INSERT INTO t SELECT to_timestamp(n * 1800), n FROM generate_series(0, 5) n;"
                    "CREATE MATERIALIZED VIEW hours WITH (timescaledb.continuous) AS "
@@ -147,7 +147,7 @@ TEST(export_parquet, a_materialized_view_is_written_like_a_table)
 TEST(export_parquet, a_value_that_does_not_fit_fails_the_export_and_leaves_no_file)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     session_run(c, "CREATE TABLE t (x numeric(30, 2)); INSERT INTO t VALUES (1), ('NaN')");
     EXPECT_RUN(c, EXPORT("x") "TABLE t WITH chunk_rows = 1", "ERROR 22003");
     EXPECT_STR(c->message, "column \"x\" of table \"t\" has the value NaN, which a Parquet "
@@ -166,7 +166,7 @@ TEST(export_parquet, a_value_that_does_not_fit_fails_the_export_and_leaves_no_fi
 TEST(export_parquet, what_changes_its_form_is_reported)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     EXPECT_RUN(c, EXPORT("a") "SELECT date 'infinity'", "WARNING 01000\nsucceed");
     EXPECT_RUN(c, EXPORT("b") "SELECT '[0:1]={1,2}'::int[]", "WARNING 01000\nsucceed");
     EXPECT_RUN(c, EXPORT("c") "SELECT 1.5", "NOTICE 00000\nsucceed");
@@ -179,7 +179,7 @@ TEST(export_parquet, what_changes_its_form_is_reported)
 TEST(export_parquet, the_options_of_the_other_format_are_refused)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     EXPECT_RUN(c, EXPORT("x") "TABLE m WITH delimiter = ';'", "ERROR 42601");
     EXPECT_STR(c->message, "EXPORT INTO PARQUET has no option \"delimiter\"");
     EXPECT_RUN(c, EXPORT("x") "TABLE m WITH compression = snappy", "ERROR 22023");

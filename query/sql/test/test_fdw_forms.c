@@ -14,7 +14,7 @@ TEST(fdw_forms, the_row_id_is_a_tid_under_the_setting)
         {"CREATE VIEW w AS SELECT ctid + 1 AS n FROM t; SELECT min(n) FROM w", "CREATE VIEW\n1025"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, ORDINARY);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -29,7 +29,7 @@ TEST(fdw_forms, a_time_series_table_has_no_tid)
         {"EXPLAIN ANALYZE SELECT ctid FROM t", "ERROR 0A000"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, HYPERTABLE);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -48,7 +48,7 @@ TEST(fdw_forms, a_tid_has_a_block_and_an_offset)
         {"CREATE TABLE w (a tid)", "ERROR 0A000"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, ORDINARY);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

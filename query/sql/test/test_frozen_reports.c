@@ -26,7 +26,7 @@ TEST(frozen_reports, a_delete_warns_if_it_selects_frozen_buckets_of_a_series)
     for (int i = 0; i < 4; i++) {
         struct session_fixture f;
         struct session_client *c =
-            views_fixture_open(&f, 3, i < 2 ? REPLACING_TABLE : HYPERTABLE, DAYS);
+            views_fixture_open(&f, i < 2 ? REPLACING_TABLE : HYPERTABLE, DAYS);
         PREPARE(c, "INSERT INTO r VALUES ('2023-08-05', 1, 'old'), ('2023-12-20', 1, 'new'), "
                    "('2023-12-20 01:00', 5, 'a')");
         lead(&f.node);
@@ -41,7 +41,7 @@ TEST(frozen_reports, a_delete_warns_if_it_selects_frozen_buckets_of_a_series)
 TEST(frozen_reports, a_cascade_warns_too)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, DAYS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, DAYS);
     PREPARE(c, "CREATE TABLE p (k text PRIMARY KEY); INSERT INTO p VALUES ('a'), ('b')");
     PREPARE(c, "ALTER TABLE r ADD FOREIGN KEY (k) REFERENCES p ON DELETE CASCADE");
     lead(&f.node);
@@ -60,7 +60,7 @@ TEST(frozen_reports, a_row_is_reported_as_not_kept_only_if_the_view_does_not_cou
         {"SELECT sum(n) FROM days WHERE k = 'b'", "10"},
     };
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, REPLACING_TABLE, DAYS);
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, DAYS);
     PREPARE(c, "ALTER TABLE r SET RETENTIONS 1h");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -70,7 +70,7 @@ TEST(frozen_reports, a_row_is_reported_as_not_kept_only_if_the_view_does_not_cou
 static struct session_client *open_half_frozen(struct session_fixture *f, const char *table,
                                                const char *views)
 {
-    struct session_client *c = views_fixture_open(f, 3, table, views);
+    struct session_client *c = views_fixture_open(f, table, views);
     PREPARE(c, "SELECT add_retention_policy('r', interval '20 days')");
     lead_and_expire(&f->node);
     return c;

@@ -10,7 +10,7 @@
 static struct session_client *open_purged(struct session_fixture *f)
 {
     struct session_client *c =
-        views_fixture_open(f, 5, REPLACING_TABLE, "ALTER TABLE r ADD TAG g text");
+        views_fixture_open(f, REPLACING_TABLE, "ALTER TABLE r ADD TAG g text");
     PREPARE(c, "SET client_min_messages = warning; ALTER TABLE r ADD w int");
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 10y, 1d FOREVER EXCEPT (w)");
     PREPARE(c, "INSERT INTO r (ts, v, k, g) VALUES ('2023-08-01Z', 1000, 'b', 'old')");
@@ -23,7 +23,7 @@ TEST(frozen_selection, any_lower_bound_makes_a_delete_by_tags_remove_history)
 {
     static const char *const cases[][2] = {
         {"DELETE FROM r WHERE k = 'b' AND ts < now()", "DELETE 0" WARNED},
-        {SUMS("k"), "a|736\nb|1000"},
+        {SUMS("k"), "WARNING 01000\na|736\nb|1000"},
         {"DELETE FROM r WHERE k = 'b' AND ts < now() AND ts > '-infinity'", "DELETE 0"},
         {SUMS("k"), "a|736"},
     };
@@ -50,7 +50,7 @@ TEST(frozen_selection, an_inexact_delete_warns_if_it_may_reach_history)
         {"DELETE FROM r WHERE ts IN ('2023-08-09', '2024-08-09')", "DELETE 0" WARNED},
         {"DELETE FROM r WHERE ts IN ('2024-08-08', '2024-08-09')", "DELETE 0"},
         {"DELETE FROM r WHERE extract(month FROM ts) = 8", "DELETE 0" WARNED},
-        {SUMS("k"), "a|736\nb|1000"},
+        {SUMS("k"), "WARNING 01000\na|736\nb|1000"},
     };
     struct session_fixture f;
     struct session_client *c = open_purged(&f);
@@ -139,19 +139,18 @@ TEST(frozen_selection, a_delete_by_a_tag_conflicts_with_a_change_of_that_tag)
         {"DELETE FROM r WHERE g IS NULL", "UPDATE r SET g = 'x' WHERE k = 'b'", "COMMIT"},
         {"DELETE FROM r WHERE k = 'a'", "UPDATE r SET g = 'x'", "COMMIT"},
     };
-    /* At cluster version 6, only applying the commit notices the change. */
-    for (size_t i = 0; i < 4 * SQL_COUNT(cases); i++) {
+    /* Only applying the commit notices the change. */
+    for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
         struct session_fixture f;
         struct session_client other;
         struct session_client *c = open_purged(&f);
-        EXPECT_OK(raise_cluster_version(&f.node.store, i % 4 < 2 ? 5 : 6));
         test_context("case %zu", i);
         session_connect(&other, &f.node);
         EXPECT_OK(set_setting(&f.node.store, "xact_logged_delete_rows", i % 2 == 0 ? "0" : "1000"));
         PREPARE(c, "BEGIN");
-        PREPARE(c, cases[i / 4][0]);
-        PREPARE(&other, cases[i / 4][1]);
-        EXPECT_RUN(c, "COMMIT", cases[i / 4][2]);
+        PREPARE(c, cases[i / 2][0]);
+        PREPARE(&other, cases[i / 2][1]);
+        EXPECT_RUN(c, "COMMIT", cases[i / 2][2]);
         session_disconnect(&other);
         session_fixture_close(&f);
     }
@@ -199,7 +198,7 @@ TEST(frozen_selection, an_update_that_also_moves_times_reaches_a_series_that_has
     struct session_client *c = open_purged(&f);
     EXPECT_RUN(c, "UPDATE r SET g = k || '1', ts = ts + interval '1 s'",
                "WARNING 01000\nUPDATE 124");
-    EXPECT_RUN(c, SUMS("g"), "a1|736\nb1|1000");
+    EXPECT_RUN(c, SUMS("g"), "WARNING 01000\na1|736\nb1|1000");
     session_fixture_close(&f);
 }
 
@@ -258,10 +257,4 @@ TEST(frozen_selection, not_null_succeeds_where_no_rewrite_can_remove_an_empty_se
                    "WARNING 01000\nALTER TABLE\nCOMMIT");
         session_fixture_close(&f);
     }
-    struct session_client *c = views_fixture_open(&f, 3, REPLACING_TABLE, DAYS);
-    PREPARE(c, "ALTER TABLE r ADD TAG g text");
-    PREPARE(c, "TRUNCATE r");
-    PREPARE(c, "ALTER TABLE r ALTER g SET NOT NULL");
-    EXPECT_CONTAINS(c->message, "keeps its null");
-    session_fixture_close(&f);
 }

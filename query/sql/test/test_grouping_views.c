@@ -16,7 +16,7 @@ TEST(grouping_views, a_primary_key_that_a_group_by_needs_goes_only_with_the_view
         {"TABLE counted", "7|1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE site (id int PRIMARY KEY, code int UNIQUE, city text);"
                "CREATE TABLE rack (id int PRIMARY KEY); INSERT INTO site VALUES (7, 1, 'Oslo');"
                "CREATE VIEW needy AS SELECT * FROM (SELECT s.city, count(r.id) FROM site s"

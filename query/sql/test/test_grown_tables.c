@@ -66,7 +66,7 @@ static bool counted_has_lease(void *link, uint64_t lease)
 static void lease_fault_open(struct lease_fault *f, const char *definition)
 {
     *f = (struct lease_fault){.locks = session_lock_backend, .calls_left = -1};
-    session_node_open_at(&f->r.node, CLUSTER_VERSION_6);
+    session_node_open(&f->r.node);
     session_connect(&f->r.a, &f->r.node);
     session_connect(&f->r.b, &f->r.node);
     EXPECT_DONE(&f->r.b, "CREATE TABLE p (id int PRIMARY KEY); INSERT INTO p VALUES (1)");

@@ -32,7 +32,7 @@ TEST(history_load, finished_values_become_the_buckets_that_their_rows_would_give
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
         struct session_client *c =
-            views_fixture_open(&f, 4, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE, OLD);
+            views_fixture_open(&f, i % 2 == 0 ? REPLACING_TABLE : HYPERTABLE, OLD);
         const char *list = cases[i][0];
         const char *keys = cases[i][2];
         char text[1024];
@@ -69,7 +69,7 @@ TEST(history_load, extremes_and_ends_keep_their_values_in_every_type)
                                            {"text", "x"}};
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, 4);
+        struct session_client *c = session_fixture_open(&f);
         const char *query =
             "SELECT " DAY ", min(x), max(x), first(x, ts), last(x, ts) FROM r GROUP BY 1";
         char text[1024];
@@ -103,8 +103,7 @@ TEST(history_load, r15_no_bucket_is_loaded_that_has_rows_or_that_the_view_has)
          "INSERT 0 1\n5"},
     };
     struct session_fixture f;
-    struct session_client *c =
-        views_fixture_open(&f, 4, REPLACING_TABLE, VIEW_OF("v", "'1 day', ts"));
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, VIEW_OF("v", "'1 day', ts"));
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-07-03Z')");
     PREPARE(c, "CREATE TABLE history AS SELECT b, 'other' k, 99 n FROM generate_series(timestamptz "
                "'2023-06-29Z', '2024-02-01Z', '1 day') b");
@@ -125,7 +124,7 @@ TEST(history_load, a_history_that_does_not_fit_is_refused_with_the_reason)
          "twice"},
     };
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE,
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE,
                                                   "CREATE MATERIALIZED VIEW v AS SELECT " DAY
                                                   ", k, avg(v) FROM r GROUP BY 1, 2");
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
@@ -139,16 +138,13 @@ TEST(history_load, a_history_that_does_not_fit_is_refused_with_the_reason)
     }
     EXPECT_RUN(c, "SELECT frozen_until IS NULL FROM pg_stat_materialized_views", "t");
     session_fixture_close(&f);
-    c = views_fixture_open(&f, 3, REPLACING_TABLE, VIEW_OF("v", "'1 day', ts"));
-    EXPECT_RUN(c, LOAD, "ERROR 55000");
-    session_fixture_close(&f);
 }
 
 TEST(history_load, no_loaded_bucket_has_a_null_in_a_tag_that_is_not_null)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 5, REPLACING_TABLE, "ALTER TABLE r ADD TAG g text DEFAULT 'x'");
+        views_fixture_open(&f, REPLACING_TABLE, "ALTER TABLE r ADD TAG g text DEFAULT 'x'");
     PREPARE(c, "CREATE MATERIALIZED VIEW v AS SELECT " DAY
                ", k, g, sum(v) n FROM r GROUP BY 1, 2, 3; " DAYS);
     PREPARE(

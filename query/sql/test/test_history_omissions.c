@@ -7,19 +7,19 @@
     "CREATE TABLE p (ts timestamptz, meter text, watts float8, cost numeric, price numeric(9, "    \
     "2)) WITH (tsdb.hypertable)"
 
-TEST(history_omissions, keep_and_the_catalog_name_missing_sums_and_mixed_devices)
+TEST(history_omissions, keep_and_the_catalog_name_mixed_devices)
 {
     static const char *const orders[][2] = {{POWER, "ALTER TABLE p" POLICY},
                                             {POWER, "ALTER DATABASE d" POLICY},
                                             {"ALTER DATABASE d" POLICY, POWER}};
     for (size_t i = 0; i < SQL_COUNT(orders); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, 5);
+        struct session_client *c = session_fixture_open(&f);
         PREPARE(c, "SET client_min_messages = warning");
         PREPARE(c, orders[i][0]);
-        EXPECT_CONTAINS(session_run(c, orders[i][1]), "WARNING 01000\nWARNING 01000\n");
+        EXPECT_CONTAINS(session_run(c, orders[i][1]), "WARNING 01000\n");
         EXPECT_CONTAINS(c->message, "the history of \"p\" omits groups by \"meter\", because");
-        EXPECT_RUN(c, OMITS, "sum, avg, min and max of \"cost\"; groups by \"meter\"");
+        EXPECT_RUN(c, OMITS, "groups by \"meter\"");
         session_fixture_close(&f);
     }
 }
@@ -36,7 +36,7 @@ TEST(history_omissions, a_change_of_the_table_warns_only_of_new_ones)
         {OMITS, "all aggregates of \"took\""},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SET client_min_messages = warning; " POWER "; ALTER TABLE p" POLICY);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

@@ -33,7 +33,6 @@ TEST(hypertables, create_hypertable_has_both_forms_and_their_results)
         {"SELECT create_hypertable('c', by_hash('k', 2))", "ERROR 22023"},
         {"SELECT create_hypertable('c', (1, 2))", "ERROR 22023"},
         {"SELECT create_hypertable('c', 'nothing')", "ERROR 42703"},
-        {"SELECT create_hypertable('c', 'k')", "ERROR 0A000"},
         {"SELECT create_hypertable('c', NULL)", "ERROR 22023"},
         {"SELECT create_hypertable(NULL, 'ts')", "ERROR 22023"},
         {"SELECT create_hypertable('nothing', 'ts')", "ERROR 42P01"},
@@ -58,20 +57,11 @@ TEST(hypertables, create_hypertable_has_both_forms_and_their_results)
          "2|ts|timestamp without time zone"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE a (k int, ts timestamptz); CREATE TABLE b (LIKE a);"
                "CREATE TABLE c (k int, ts timestamp)");
     EXPECT_CASES(c, cases);
     EXPECT_STR(layout(&f, "c"), "ts: k");
-    session_fixture_close(&f);
-}
-
-TEST(hypertables, they_need_cluster_version_3)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT(strstr(session_run(c, "SELECT create_hypertable('m', 'time')"), "ERROR") != NULL);
-    EXPECT(strstr(c->message, "a hypertable needs cluster version 3") != NULL);
     session_fixture_close(&f);
 }
 
@@ -108,7 +98,7 @@ TEST(hypertables, the_tags_come_from_segmentby_or_the_first_index_that_fits)
          "ts: n"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char text[512];
         test_context("%s", cases[i][0]);
@@ -127,8 +117,6 @@ TEST(hypertables, what_a_hypertable_cannot_be_is_refused)
 {
     static const char *const cases[][2] = {
         {"CREATE TABLE h (ts int8) WITH (tsdb.hypertable)", "ERROR 42P16"},
-        {"CREATE TABLE h (ts date) WITH (tsdb.hypertable, tsdb.partition_column = ts)",
-         "ERROR 0A000"},
         {"CREATE TABLE h (id int PRIMARY KEY, ts timestamp) WITH (tsdb.hypertable)", "ERROR 42P16"},
         {"CREATE TABLE h (ts timestamp UNIQUE REFERENCES h (ts)) WITH (tsdb.hypertable)",
          "ERROR 0A000"},
@@ -147,7 +135,6 @@ TEST(hypertables, what_a_hypertable_cannot_be_is_refused)
         {"ALTER TABLE g ADD TAG site text", "ERROR 42809"},
         {"ALTER TABLE g DROP ts", "ERROR 42P16"},
         {"ALTER TABLE g ALTER ts DROP NOT NULL", "ERROR 42P16"},
-        {"ALTER TABLE g ALTER ts TYPE date", "ERROR 0A000"},
         {"ALTER TABLE g ALTER k TYPE float8", "ERROR 0A000"},
         {"ALTER TABLE g SET (tsdb.partition_column = 'ts')", "ERROR 0A000"},
         {"CREATE TABLE h (ts timestamp, k int, FOREIGN KEY (ts, k) REFERENCES g)", "ERROR 0A000"},
@@ -155,7 +142,7 @@ TEST(hypertables, what_a_hypertable_cannot_be_is_refused)
         {"CALL other()", "ERROR 0A000"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c,
             "CREATE TABLE p (ts timestamp UNIQUE); CREATE TABLE q (ts timestamp REFERENCES p (ts));"
             "CREATE TABLE g (ts timestamp, k int, PRIMARY KEY (ts, k)) WITH (tsdb.hypertable)");
@@ -179,7 +166,7 @@ TEST(hypertables, rows_and_columns_stay_as_they_are_whichever_the_tags)
         "ALTER TABLE h SET (tsdb.segmentby = '')",
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c,
             "CREATE TABLE h (k varchar(5), ts timestamp, n int); INSERT INTO h VALUES ('a', "
             "'2020-01-01', 1), ('a', '2020-01-01', 1), (NULL, '2020-01-01', 2), ('', NULL, NULL)");
@@ -203,7 +190,7 @@ TEST(hypertables, a_time_without_a_zone_is_loaded_and_pushed_down_as_it_is_writt
     static const char query[] =
         "EXPLAIN SELECT time_bucket('1h', ts), last(v, ts) FROM h WHERE ts > now() GROUP BY 1";
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE h (ts timestamp, v int, at timestamp(0)) WITH (tsdb.hypertable); SET "
                "timezone = 2");
     c->copy_input = bytes_str("2020-01-01 10:00:00,1,2020-01-01 10:00:00.6\n"
@@ -221,7 +208,7 @@ TEST(hypertables, a_time_without_a_zone_is_loaded_and_pushed_down_as_it_is_writt
 TEST(hypertables, a_tag_is_altered_like_any_column)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE h (ts timestamp, k text NOT NULL, n int) WITH (tsdb.hypertable, "
                "tsdb.segmentby = 'k, n'); INSERT INTO h VALUES ('2020-01-01', '1', 1), "
                "('2020-01-01', '01', 2)");
@@ -238,7 +225,7 @@ TEST(hypertables, a_replacing_table_gets_a_strict_key_and_its_timestamps_back)
 {
     static const char *const defaults[] = {"", "DEFAULT 1"}; /* a command, and a step */
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SET timezone = -2; ALTER DATABASE d SET RETENTIONS = 36500d");
     for (size_t i = 0; i < SQL_COUNT(defaults); i++) {
         char text[256];
@@ -278,7 +265,7 @@ TEST(hypertables, a_retention_policy_is_the_retention)
         {"SELECT add_retention_policy('h', '1 day', if_not_exists => true)", "WARNING 42710\n-1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE o (ts timestamptz); CREATE TABLE h (LIKE o) WITH (tsdb.hypertable)");
     EXPECT_CASES(c, cases);
     EXPECT_UINT(stored_table(&f, "h")->retention_ms, (366 + 31 + 1) * UINT64_C(86400000));
@@ -291,7 +278,7 @@ TEST(hypertables, a_retention_policy_is_the_retention)
 TEST(hypertables, the_functions_need_rights_on_their_table)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 3);
+    access_fixture_open(&f);
     PREPARE(&f.root, "CREATE TABLE h (ts timestamptz, v int) WITH (tsdb.hypertable); INSERT INTO h "
                      "VALUES ('2020-01-01', 1), ('2020-01-01', 2), ('2020-01-01', 3)");
     EXPECT_RUN(&f.ann, "SELECT count(*) FROM timescaledb_information.hypertables", "0");
@@ -336,7 +323,7 @@ TEST(hypertables, a_load_finds_a_duplicate_wherever_its_twin_is)
          "ROLLBACK\nINSERT 0 201"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c,
                "CREATE TABLE load (ts timestamptz, host text, rack text, PRIMARY KEY (host, ts)) "
                "WITH (kind = hypertable, time = ts, primary_tags = 'host, rack')",
@@ -350,7 +337,7 @@ TEST(hypertables, a_load_finds_a_duplicate_wherever_its_twin_is)
 TEST(hypertables, only_a_unique_key_lets_a_join_take_one_row_of_a_time)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
 #define WITH_TAG " WITH (tsdb.hypertable, tsdb.partition_column = 'ts', tsdb.segmentby = 'k'); "
     PREPARE(c, "CREATE TABLE a (ts timestamptz NOT NULL, k text, v int)" WITH_TAG
                "CREATE TABLE b (ts timestamptz NOT NULL, k text, v int, UNIQUE (k, ts))" WITH_TAG

@@ -20,7 +20,7 @@ static const char *const creations[] = {
 /* Row 2 meets the condition. Rows 1 and 3 have the same key and do not. */
 static struct session_client *open_with_index(struct session_fixture *f, size_t creation)
 {
-    struct session_client *c = tables_fixture_open_at(f, 4);
+    struct session_client *c = session_fixture_open(f);
     test_context("%s", creations[creation]);
     PREPARE(c, creations[creation]);
     PREPARE(c, INSERT "(" AT ", 1, 'off', 1), (" AT ", 1, 'on', 2), (" AT ", 1, NULL, 3)");
@@ -90,7 +90,7 @@ TEST(index_condition, on_conflict_finds_the_row_that_meets_it)
 
 static void open_rivals(struct rivals *r, size_t creation)
 {
-    session_node_open_at(&r->node, 4);
+    session_node_open(&r->node);
     session_connect(&r->a, &r->node);
     session_connect(&r->b, &r->node);
     test_context("%s", creations[creation]);
@@ -188,15 +188,5 @@ TEST(index_condition, an_error_in_it_fails_the_statement)
     struct session_fixture f;
     struct session_client *c = open_with_index(&f, 0);
     EXPECT_CASES(c, cases);
-    session_fixture_close(&f);
-}
-
-TEST(index_condition, it_needs_cluster_version_4)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 3);
-    PREPARE(c, creations[0]);
-    EXPECT_RUN(c, "CREATE UNIQUE INDEX ON t (k) WHERE n > 0", "ERROR 0A000");
-    EXPECT(strstr(c->message, "cluster version 4") != NULL);
     session_fixture_close(&f);
 }

@@ -24,7 +24,7 @@ TEST(indexes, only_plain_columns_of_an_ordinary_table_make_an_index_for_lookups)
         {"USING gin (j jsonb_path_ops)", CONSTRAINT_RECORDED_INDEX},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int, b varchar(9), j jsonb)");
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char *text = mem_format("CREATE INDEX i ON ONLY t %s", cases[i].body);
@@ -44,7 +44,7 @@ TEST(indexes, only_plain_columns_of_an_ordinary_table_make_an_index_for_lookups)
 TEST(indexes, a_time_series_table_with_an_index_or_a_comment_still_takes_plain_writes)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE INDEX k ON m (i, time DESC); COMMENT ON COLUMN m.i IS 'tag'",
                "NOTICE 00000\nCREATE INDEX\nCOMMENT");
     EXPECT(!stored_table(&f, "m")->declared.needs_sql);
@@ -74,7 +74,7 @@ TEST(indexes, a_unique_index_is_enforced_or_refused)
         {"DROP INDEX j; INSERT INTO t VALUES (2, 'x')", "DROP INDEX\nINSERT 0 1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int, b text); INSERT INTO t VALUES (1, 'x'), (1, 'y')");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -83,7 +83,7 @@ TEST(indexes, a_unique_index_is_enforced_or_refused)
 TEST(indexes, a_table_has_a_limited_number_of_them)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     struct buf text = {0};
     buf_printf(&text, "CREATE TABLE t (a int");
     for (size_t i = 0; i < TABLE_CONSTRAINTS_MAX; i++) {
@@ -107,7 +107,7 @@ TEST(indexes, comments_are_stored_with_their_objects)
         {"COMMENT ON TABLE t IS NULL", "COMMENT"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a serial CHECK (a > 0)); CREATE INDEX i ON t (a);"
                "COMMENT ON TABLE t IS '1'; COMMENT ON COLUMN d.public.t.a IS '2';"
                "COMMENT ON CONSTRAINT t_a_check ON t IS '3'; COMMENT ON INDEX i IS '4';"
@@ -123,7 +123,7 @@ TEST(indexes, comments_are_stored_with_their_objects)
     session_fixture_close(&f);
 }
 
-TEST(indexes, an_index_can_have_the_name_of_a_foreign_key_or_a_check_from_version_4_on)
+TEST(indexes, an_index_can_have_the_name_of_a_foreign_key_or_a_check)
 {
     static const char *const cases[][2] = {
         {"CREATE UNIQUE INDEX link ON leaf (root)", "ERROR 23505"},
@@ -142,12 +142,10 @@ TEST(indexes, an_index_can_have_the_name_of_a_foreign_key_or_a_check_from_versio
         {"INSERT INTO leaf VALUES (1, 10)", "ERROR 23505"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE root (id int PRIMARY KEY); INSERT INTO root VALUES (1);"
                "CREATE TABLE leaf (root int CONSTRAINT link REFERENCES root, n int);"
                "INSERT INTO leaf VALUES (1, 1), (1, 2)");
-    EXPECT_RUN(c, "CREATE INDEX link ON leaf (root)", "ERROR 42710");
-    EXPECT_OK(raise_cluster_version(&f.node.store, 4));
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
@@ -159,7 +157,7 @@ TEST(indexes, find_padded_keys_in_a_list_of_varchars)
         {"EXECUTE keep('AMS  ', 'BER  ')", "DELETE 1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE stations (code char(5) PRIMARY KEY); INSERT INTO stations VALUES "
                "('AMS'), ('BER'), ('OSL')");
     PREPARE(c,

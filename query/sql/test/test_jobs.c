@@ -20,7 +20,7 @@ static const uint64_t march_ms = UINT64_C(1709251200000);
 TEST(jobs, a_paused_retention_removes_nothing_until_it_is_resumed)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE);
     EXPECT_RUN(c,
                "SELECT scheduled FROM alter_job(add_retention_policy('h', '7 days'), "
@@ -64,20 +64,10 @@ TEST(jobs, each_argument_that_protects_rows_is_honoured_or_reported)
         {"SELECT delete_job(job_id) FROM ids", "ERROR 42704"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE POLICY);
     EXPECT_CASES(c, cases);
     transfer_fixture_close(&f);
-}
-
-TEST(jobs, a_pause_is_refused_where_it_cannot_be_stored)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLE POLICY);
-    EXPECT_RUN(c, ALTER("scheduled => false"), "ERROR 55000");
-    EXPECT_CONTAINS(c->message, "needs cluster version 4");
-    session_fixture_close(&f);
 }
 
 TEST(jobs, a_refresh_policy_is_its_start_offset_and_an_integer_time_has_numbers)
@@ -97,7 +87,7 @@ TEST(jobs, a_refresh_policy_is_its_start_offset_and_an_integer_time_has_numbers)
         {ALTER("config => '{\"drop_after\": 7200}'") "SHOW RETENTIONS ON TABLE n", "1\nn|2h"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE "CREATE MATERIALIZED VIEW b AS SELECT time_bucket('1 day', ts), sum(v) FROM h "
                      "GROUP BY 1");
     EXPECT_CASES(c, cases);

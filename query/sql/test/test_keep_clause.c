@@ -26,7 +26,7 @@ TEST(keep_clause, an_unfit_policy_is_refused_with_its_reason)
         {"ALTER MATERIALIZED VIEW \"m@1h\" RENAME TO x", "follows its table"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 30d, 1h FOR 5y");
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         test_context("%s", cases[i][0]);
@@ -36,24 +36,10 @@ TEST(keep_clause, an_unfit_policy_is_refused_with_its_reason)
     session_fixture_close(&f);
 }
 
-TEST(keep_clause, it_needs_cluster_version_5)
-{
-    static const char *const texts[] = {"ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER",
-                                        "ALTER TABLE m KEEP ROWS FOR 1d, 1h FOREVER",
-                                        (REPLACING_TABLE " WITH (keep = off)")};
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
-    for (size_t i = 0; i < SQL_COUNT(texts); i++) {
-        EXPECT_CONTAINS(session_run(c, texts[i]), "ERROR");
-        EXPECT_CONTAINS(c->message, "cluster version 5");
-    }
-    session_fixture_close(&f);
-}
-
 TEST(keep_clause, a_database_covers_later_tables_without_their_own_policy)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "ALTER TABLE m DROP HISTORY");
     PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 30d, 1h FOR 5y");
     PREPARE(c, "BEGIN; CREATE TABLE h (ts timestamptz, k text, v int); SELECT "
@@ -71,7 +57,7 @@ TEST(keep_clause, a_database_covers_later_tables_without_their_own_policy)
 TEST(keep_clause, it_counts_the_rows_that_are_older_than_the_last_level)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, "SELECT");
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, "SELECT");
     PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOR 5d, 1d FOR 10d");
     EXPECT_CONTAINS(c->message, "701 rows of \"r\" older than 10d will expire and leave no");
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 1d, 1h FOR 5d, 1d FOR 11d");
@@ -84,7 +70,7 @@ TEST(keep_clause, it_counts_the_rows_that_are_older_than_the_last_level)
 TEST(keep_clause, a_database_names_its_ordinary_tables)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE o (n serial); CREATE TABLE p (n int); CREATE VIEW w AS TABLE o");
     PREPARE(c, "ALTER DATABASE d KEEP ROWS FOR 1d, 1h FOREVER");
     EXPECT_CONTAINS(c->message, "the rows of \"o\", \"p\" do not expire and get no history");

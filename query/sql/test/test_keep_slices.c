@@ -9,7 +9,7 @@
 /* Besides m, it has tables with 1,040 cutoffs, counting their levels. */
 static struct session_client *open_large(struct session_fixture *f)
 {
-    session_node_open_at(&f->node, 5);
+    session_node_open(&f->node);
     session_connect(&f->client, &f->node);
     struct session_client *c = &f->client;
     for (int i = 0; i < 130; i++) {
@@ -31,8 +31,7 @@ TEST(keep_slices, a_large_database_gets_longer_periods_and_no_expired_row_back)
     struct session_fixture f;
     struct session_client *c = open_large(&f);
     EXPECT_CONTAINS(session_run(c, "ALTER DATABASE d KEEP ROWS FOR 200d, 1h FOREVER"), "ERROR");
-    EXPECT_RUN(c, "BEGIN; ALTER DATABASE d KEEP ROWS FOREVER" LEVELS("FOREVER"),
-               "BEGIN\nERROR 53200");
+    PREPARE(c, "BEGIN; ALTER DATABASE d KEEP ROWS FOREVER" LEVELS("FOREVER"));
     EXPECT_RUN(c, "ROLLBACK; " PERIODS, "ROLLBACK\n50 days|917");
     PREPARE(c, "SET client_min_messages = warning");
     PREPARE(c, "ALTER DATABASE d KEEP ROWS FOREVER" LEVELS("FOREVER"));

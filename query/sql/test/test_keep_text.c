@@ -6,7 +6,7 @@ TEST(keep_text, show_create_makes_the_same_table)
     static const char *const tables[] = {REPLACING_TABLE, (HYPERTABLE)};
     for (size_t i = 0; i < SQL_COUNT(tables); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, 5);
+        struct session_client *c = session_fixture_open(&f);
         PREPARE(c, tables[i]);
         PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 7d, 5m FOR 90d, 1h FOREVER EXCEPT (v)");
         PREPARE(c, "ALTER TABLE r RENAME v TO \"it's\"");
@@ -23,7 +23,7 @@ TEST(keep_text, show_create_makes_the_same_table)
 TEST(keep_text, the_setting_of_a_dump_spares_present_tables)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "ALTER DATABASE d SET default_keep TO 'ROWS FOR 7d, 1h FOREVER'");
     PREPARE(c, REPLACING_TABLE);
     EXPECT_RUN(c, "SELECT relname FROM pg_stat_materialized_views", "r@1h");

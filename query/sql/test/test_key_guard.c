@@ -10,7 +10,7 @@ static const char *copy(struct session_client *c, const char *rows)
 TEST(key_guard, a_row_is_compared_with_its_request_and_with_committed_rows)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE cpu (time timestamptz, host text, v int) "
                "TAGS (dc text NULL) PRIMARY TAGS (dc)");
     PREPARE(c, "SET application_name = telegraf");

@@ -9,7 +9,7 @@ TEST(label_counts, series_are_counted_by_metric_and_label)
         c,
         "CREATE TABLE samples (time timestamptz NOT NULL, value float8) TAGS (__name__ text "
         "NOT NULL, job text NOT NULL, labels text NOT NULL) PRIMARY TAGS (__name__, job, labels)",
-        "CREATE TABLE");
+        "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c,
                "INSERT INTO samples VALUES (now(), 1, 'up', 'j', '{}'), (now(), 1, 'mem', 'j', "
                "'{\"pod\":\"a\"}'), (now(), 1, 'mem', '', '{\"pod\":\"b\"}'), (now(), 1, 'mem', "

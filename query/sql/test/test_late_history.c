@@ -22,7 +22,7 @@ static void expire_rows(struct session_fixture *f)
 /* Both levels have frozen buckets, and the table takes rows of their times. */
 static struct session_client *open_for_backfill(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = views_fixture_open(f, CLUSTER_VERSION_6, table, KEEP_SHORT);
+    struct session_client *c = views_fixture_open(f, table, KEEP_SHORT);
     c->session->backend.pause = lead_in_pause;
     PREPARE(c, "SET client_min_messages = warning");
     expire_rows(f);
@@ -169,17 +169,6 @@ TEST(late_history, restore_of_a_dropped_column_does_not_close_the_gap_of_a_defau
     EXPECT_CONTAINS(session_run(c, SUM_OF_W " AND k = 'b'"), "WARNING 01000");
     EXPECT_CONTAINS(c->message, "the history of \"r\" lacks \"w\"");
     session_fixture_close(&f.session);
-}
-
-TEST(late_history, a_default_does_not_warn_before_cluster_version_6)
-{
-    struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 5, REPLACING_TABLE, KEEP_SHORT);
-    PREPARE(c, "SET client_min_messages = warning");
-    PREPARE(c, PURGE);
-    EXPECT_RUN(c, ADD_DEFAULT, "ALTER TABLE");
-    EXPECT_RUN(c, SUM_OF_W, "NULL");
-    session_fixture_close(&f);
 }
 
 #define RESTORE_R "RESTORE TABLE r FROM BACKUP '/b'"

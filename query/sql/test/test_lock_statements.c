@@ -22,9 +22,9 @@ static enum err_code no_figures(void *self, unsigned kind, void *figures, struct
     return ERR_OK;
 }
 
-static void pair_open(struct pair *p, uint32_t cluster_version)
+static void pair_open(struct pair *p)
 {
-    session_node_open_at(&p->node, cluster_version);
+    session_node_open(&p->node);
     p->node.activities = sql_activities_open(0, NULL, NULL);
     p->node.context = p;
     session_connect(&p->a, &p->node);
@@ -54,21 +54,10 @@ static void when_a_waits(struct pair *p, const char *text, const char *want)
     p->want = want;
 }
 
-TEST(lock_statements, below_cluster_version_3_only_what_pools_and_monitors_send_works)
-{
-    struct pair p;
-    pair_open(&p, 2);
-    EXPECT_RUN(&p.a, "SELECT pg_try_advisory_lock(1)", "ERROR 55000");
-    EXPECT_CONTAINS(p.a.message, "tidemark upgrade finalize");
-    EXPECT_RUN(&p.a, "LOCK m IN ACCESS SHARE MODE; SELECT 1", "ERROR 55000");
-    EXPECT_RUN(&p.a, "SELECT pg_advisory_unlock_all(), count(*) FROM pg_locks", "|0");
-    pair_close(&p);
-}
-
 TEST(lock_statements, a_session_lock_counts_its_grants_and_ignores_rollbacks)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.a, "BEGIN; SELECT pg_advisory_lock(1), pg_try_advisory_lock(1); ROLLBACK",
                "BEGIN\n|t\nROLLBACK");
     EXPECT(p.a.link.is_bound);
@@ -90,7 +79,7 @@ TEST(lock_statements, a_session_lock_counts_its_grants_and_ignores_rollbacks)
 TEST(lock_statements, a_key_that_both_the_session_and_its_transaction_hold_needs_both_to_end)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.a, "BEGIN; SELECT pg_advisory_xact_lock(1), pg_advisory_unlock(1)",
                "BEGIN\nWARNING 01000\n|f");
     EXPECT_RUN(&p.a, "SELECT pg_advisory_lock(1), pg_advisory_unlock_all()", "|");
@@ -104,7 +93,7 @@ TEST(lock_statements, a_key_that_both_the_session_and_its_transaction_hold_needs
 TEST(lock_statements, the_two_forms_and_each_database_have_their_own_keys)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.a, "SELECT pg_advisory_lock(-1), pg_advisory_lock(1, -2)", "|");
     EXPECT_RUN(&p.b,
                "SELECT pg_try_advisory_xact_lock(-1, -1), pg_try_advisory_xact_lock(1, -2), "
@@ -122,7 +111,7 @@ TEST(lock_statements, the_two_forms_and_each_database_have_their_own_keys)
 TEST(lock_statements, a_wait_is_shown_and_ends_with_a_timeout_or_a_deadlock)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.a, "SELECT pg_advisory_lock(1); SET lock_timeout = '1s'", "\nSET");
     EXPECT_RUN(&p.b, "BEGIN; SELECT pg_advisory_xact_lock(2)", "BEGIN\n");
     when_a_waits(&p,
@@ -145,7 +134,7 @@ static void end_lease(void *context)
 TEST(lock_statements, a_session_whose_advisory_locks_are_lost_cannot_go_on)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.b, "SELECT pg_advisory_lock(1)", "");
     p.node.while_waiting = end_lease;
     EXPECT_RUN(&p.a, "SELECT pg_advisory_lock(1)", "");
@@ -159,7 +148,7 @@ TEST(lock_statements, a_session_whose_advisory_locks_are_lost_cannot_go_on)
 TEST(lock_statements, a_time_series_table_takes_only_modes_that_let_its_writers_go_on)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.a, "LOCK TABLE m IN ACCESS SHARE MODE", "ERROR 25P01");
     EXPECT_RUN(&p.a, "LOCK m; SELECT 1", "ERROR 0A000");
     EXPECT_RUN(&p.a, "LOCK m IN SHARE MODE; SELECT 1", "ERROR 0A000");
@@ -180,7 +169,7 @@ TEST(lock_statements, a_time_series_table_takes_only_modes_that_let_its_writers_
 TEST(lock_statements, an_ordinary_table_takes_every_mode_and_stops_its_writers)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     create_keyed(&p.node.store, "k", ID_OF_O);
     insert_numbered(&p.node.store, "k", 0, 3);
     EXPECT_RUN(&p.b, "BEGIN; LOCK k IN SHARE MODE", "BEGIN\nLOCK TABLE");
@@ -195,7 +184,7 @@ TEST(lock_statements, an_ordinary_table_takes_every_mode_and_stops_its_writers)
 TEST(lock_statements, a_table_is_looked_up_again_after_the_wait)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_RUN(&p.b, "BEGIN; LOCK m IN SHARE UPDATE EXCLUSIVE MODE", "BEGIN\nLOCK TABLE");
     when_a_waits(&p, "DROP TABLE m; COMMIT", "DROP TABLE\nCOMMIT");
     EXPECT_RUN(&p.a, "BEGIN; LOCK m IN SHARE UPDATE EXCLUSIVE MODE", "BEGIN\nERROR 42P01");
@@ -206,7 +195,6 @@ TEST(lock_statements, a_mode_needs_its_right_and_a_user_sees_only_own_locks)
 {
     struct access_fixture f;
     access_fixture_open(&f);
-    EXPECT_OK(raise_cluster_version(&f.node.store, CLUSTER_VERSION_3));
     EXPECT_RUN(&f.ann, "LOCK t IN ACCESS SHARE MODE; SELECT 1", DENIED);
     EXPECT_RUN(&f.root, "GRANT SELECT ON t TO ann; GRANT INSERT ON u TO ann", "GRANT\nGRANT");
     EXPECT_RUN(&f.ann, "LOCK t IN ROW SHARE MODE; SELECT 1", DENIED);

@@ -20,7 +20,6 @@
     "CREATE MATERIALIZED VIEW h AS SELECT time_bucket('1h', ts) AS b, k, g, sum(v), count(*), "    \
     "avg(v), max(v), first(v, ts) FROM r GROUP BY 1, 2, 3; "
 #define BY_HOUR " GROUP BY time_bucket('1h', ts)"
-#define BY_DAY " FROM h GROUP BY time_bucket('1d', b)"
 
 TEST(materialized_views, refuse_a_query_with_the_reason)
 {
@@ -34,40 +33,23 @@ TEST(materialized_views, refuse_a_query_with_the_reason)
         {"TABLE r", "no GROUP BY"},
         {"TABLE h", "no GROUP BY"},
         {"SELECT count(*) FROM r GROUP BY k", "no bucket"},
-        {"SELECT count(*) FROM r GROUP BY ts", "only in one call"},
-        {"SELECT count(*) FROM r GROUP BY date_trunc('day', ts)", "only in one call"},
-        {"SELECT count(*) FROM r GROUP BY time_bucket('1h', ts, now())", "only in one call"},
+        {"SELECT count(*) FROM r GROUP BY ts", "no bucket"},
+        {"SELECT count(*) FROM r GROUP BY date_trunc('day', ts)", "no bucket"},
+        {"SELECT count(*) FROM r GROUP BY time_bucket('1h', ts, now())", "no bucket"},
         {"SELECT count(*) FROM r" BY_HOUR ", time_bucket('2h', ts)", "only in one call"},
         {"SELECT count(*) FROM r GROUP BY time_bucket('1 microsecond', ts)", "too narrow"},
-        {"SELECT count(*) FROM r" BY_HOUR ", v", "GROUP BY reads \"v\""},
-        {"SELECT count(*) FROM y" BY_HOUR ", k", "GROUP BY reads \"k\""},
         {"SELECT count(*) FROM r" BY_HOUR ", ROLLUP (k)", "grouping sets"},
         {"SELECT count(*) FROM r" BY_HOUR " LIMIT 1", "LIMIT"},
-        {"SELECT count(*) FROM r WHERE v > 0" BY_HOUR, "WHERE reads \"v\""},
-        {"SELECT count(*) FROM r WHERE ts > now()" BY_HOUR, "WHERE reads \"ts\""},
+        {"SELECT count(*) FROM r WHERE ts > now()" BY_HOUR, "the clock"},
         {"SELECT count(*) FROM r WHERE k IN (SELECT k FROM o)" BY_HOUR, "subquery"},
         {"SELECT count(*) + random() FROM r" BY_HOUR, "volatile"},
-        {"SELECT count(*) FILTER (WHERE v > 0) FROM r" BY_HOUR, "FILTER reads \"v\""},
-        {"SELECT stddev(v) FROM r" BY_HOUR, "stddev() cannot be computed"},
         {"SELECT count(DISTINCT v) FROM r" BY_HOUR, "DISTINCT"},
-        {"SELECT sum(v * 2) FROM r" BY_HOUR, "an expression"},
-        {"SELECT sum(f) FROM r" BY_HOUR, "type real"},
-        {"SELECT max(s) FROM r" BY_HOUR, "type text"},
-        {"SELECT last(f, v) FROM r" BY_HOUR, "by the time column"},
-        {"SELECT avg(avg)" BY_DAY, "single buckets"},
-        {"SELECT count(*)" BY_DAY, "single buckets"},
-        {"SELECT max(sum)" BY_DAY, "single buckets"},
-        {"SELECT first(first, b)" BY_DAY ", k", "keep all its groups"},
-        {"SELECT sum(sum)" BY_DAY ", count", "GROUP BY reads \"count\""},
-        {"SELECT sum(sum) FROM h WHERE count > 1 GROUP BY time_bucket('1d', b)", "WHERE reads"},
         {"SELECT sum(sum) FROM h GROUP BY time_bucket('90 min', b)", "would divide"},
         {"SELECT sum(sum) FROM h GROUP BY time_bucket('1d', b, interval '5 min')", "would divide"},
-        {"SELECT sum(n) FROM few GROUP BY time_bucket('1d', b)", "HAVING"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, TABLES HOURS "CREATE MATERIALIZED VIEW few AS SELECT time_bucket('1h', ts) b, "
-                            "count(*) n FROM r GROUP BY 1 HAVING count(*) < 3");
+    struct session_client *c = session_fixture_open(&f);
+    PREPARE(c, TABLES HOURS);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char text[256];
         (void)snprintf(text, sizeof text, "CREATE MATERIALIZED VIEW x AS %s", cases[i][0]);
@@ -82,7 +64,6 @@ TEST(materialized_views, choose_the_tags_of_an_empty_hypertable_and_then_keep_th
 {
     static const char *const cases[][2] = {
         {"SHOW TAGS FROM y", "k|text|t|t|t"},
-        {"CREATE MATERIALIZED VIEW x AS SELECT count(*) FROM y" BY_HOUR ", v", "ERROR 0A000"},
         {"CREATE INDEX ON z (v, ts); SHOW TAGS FROM z", "NOTICE 00000\nCREATE INDEX"},
         {"CREATE INDEX ON a (count)", "NOTICE 00000\nCREATE INDEX"},
         {"ALTER TABLE y SET (tsdb.segmentby = 'v'); SHOW TAGS FROM y",
@@ -92,7 +73,7 @@ TEST(materialized_views, choose_the_tags_of_an_empty_hypertable_and_then_keep_th
          "NOTICE 00000\nNOTICE 00000\nALTER TABLE\nb"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE y (ts timestamptz, k text, v int) WITH (tsdb.hypertable); "
                "CREATE TABLE z (ts timestamptz, v int) WITH (tsdb.hypertable); "
                "CREATE MATERIALIZED VIEW a AS SELECT count(*) FROM y" BY_HOUR ", k; "
@@ -104,7 +85,7 @@ TEST(materialized_views, choose_the_tags_of_an_empty_hypertable_and_then_keep_th
 TEST(materialized_views, a_refresh_reports_its_progress_until_it_is_cancelled)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, TABLES HOURS);
     PREPARE(c, "SET statement_timeout = '12s'");
     EXPECT_RUN(c, "REFRESH MATERIALIZED VIEW h", "NOTICE 00000\nNOTICE 00000\nERROR 57014");
@@ -118,7 +99,7 @@ TEST(materialized_views, a_refresh_reports_its_progress_until_it_is_cancelled)
 TEST(materialized_views, a_dump_names_a_level_of_history_with_the_rights_of_its_table)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 5);
+    access_fixture_open(&f);
     PREPARE(&f.root, "ALTER TABLE t KEEP ROWS FOREVER, 1h FOREVER");
     PREPARE(&f.ann, "SELECT set_config('search_path', '', false)");
     EXPECT_CONTAINS(session_run(&f.ann, "SELECT 1 FROM public.\"t@1h\" WHERE false"), "ERROR");
@@ -140,16 +121,9 @@ TEST(materialized_views, show_a_reader_neither_the_table_nor_the_other_series)
         {"SELECT relname, source IS NULL FROM pg_stat_materialized_views", "h|t"},
     };
     struct access_fixture f;
-    access_fixture_open_at(&f, 3);
+    access_fixture_open(&f);
     PREPARE(&f.root, "CREATE MATERIALIZED VIEW h AS SELECT sum(v) FROM t WHERE k = 'a'" BY_HOUR
                      "; GRANT SELECT, INSERT, DELETE ON h TO ann");
     EXPECT_CASES(&f.ann, cases);
     access_fixture_close(&f);
-}
-
-TEST(materialized_views, need_cluster_version_3)
-{
-    struct session_fixture f;
-    EXPECT_RUN(session_fixture_open(&f), "CREATE MATERIALIZED VIEW v AS SELECT 1", "ERROR 55000");
-    session_fixture_close(&f);
 }

@@ -14,7 +14,7 @@
 /* The table has the row (1, 2, 5). */
 static void open_rivals(struct rivals *r, const char *rule, const char *definition)
 {
-    session_node_open_at(&r->node, 4);
+    session_node_open(&r->node);
     session_connect(&r->a, &r->node);
     session_connect(&r->b, &r->node);
     PREPARE(&r->a, rule);
@@ -104,9 +104,5 @@ TEST(merge_checks, a_check_may_read_the_key_but_no_other_tag)
     struct rivals r = {0};
     open_rivals(&r, RULE("merge"), TABLE);
     EXPECT_CASES(&r.a, cases);
-    rivals_close(&r);
-    rivals_open(&r, "");
-    EXPECT_RUN(&r.a, TABLE, "ERROR 0A000");
-    EXPECT_CONTAINS(r.a.message, "cluster version 4");
     rivals_close(&r);
 }

@@ -27,7 +27,7 @@ TEST(newer_postgres, default_uuids_ascend_when_rows_come_faster_than_the_clock_t
     stopped.wall_us = stopped_clock;
     io_posix()->ops = &stopped;
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
     io_posix()->ops = real;
@@ -55,7 +55,7 @@ TEST(newer_postgres, copy_skips_and_reports_rows_with_values_that_do_not_fit)
         "2024-01-01,a,1\n2024-01-02,b,x\nnever,c,3\n2024-01-04,long,4\n2024-01-05,e,5\n";
     for (size_t i = 0; i < SQL_COUNT(tables); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         test_context("%s", tables[i]);
         PREPARE(c, tables[i]);
         expect_copy(c, data, "on_error stop", "ERROR 22P02");

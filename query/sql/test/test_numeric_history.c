@@ -12,7 +12,7 @@
 static struct session_client *open_numerics(struct session_fixture *f, uint32_t cluster_version,
                                             const char *rows)
 {
-    struct session_client *c = views_fixture_open(f, cluster_version, NUMERIC_TABLE, KEEP);
+    struct session_client *c = views_fixture_open_at(f, cluster_version, NUMERIC_TABLE, KEEP);
     PREPARE(c, rows);
     PREPARE(
         c, "SET client_min_messages = warning; ALTER TABLE r SET (retention_start = '2000-01-01')");

@@ -15,7 +15,7 @@ TEST(page_ranges, choose_neither_single_rows_nor_the_rows_of_a_change)
     };
     for (int kind = 0; kind < TESTED_KIND_COUNT; kind++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         kinds_create(c, kind);
         for (size_t i = 0; i < SQL_COUNT(refused); i++) {
             test_context("kind %d: %s", kind, refused[i]);

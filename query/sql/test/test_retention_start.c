@@ -27,7 +27,7 @@ static void reach_time(struct transfer_fixture *f, uint64_t now_ms)
 TEST(retention_start, no_row_expires_before_it_even_after_a_restart)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     struct fixture *store = &f.session.node.store;
     PREPARE(c, TABLE);
     EXPECT_RUN(c, POLICY("h", IN_MARCH), WARNING "t");
@@ -45,7 +45,7 @@ TEST(retention_start, no_row_expires_before_it_even_after_a_restart)
 TEST(retention_start, no_bucket_freezes_or_expires_before_it)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE "CREATE MATERIALIZED VIEW b" VIEW "; " POLICY("h", IN_MARCH));
     EXPECT_RUN(c, POLICY("b", IN_MARCH), "t");
     reach_time(&f, march_ms - 1);
@@ -78,7 +78,7 @@ TEST(retention_start, it_outlasts_other_changes_and_ends_with_the_retention)
          "ERROR 22023"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE);
     EXPECT_CASES(c, cases);
     transfer_fixture_close(&f);
@@ -87,7 +87,7 @@ TEST(retention_start, it_outlasts_other_changes_and_ends_with_the_retention)
 TEST(retention_start, an_export_has_it_for_each_kind_of_relation)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE "CREATE TABLE r (ts timestamptz PRIMARY KEY, v int) RETENTIONS 1d WITH "
                      "(joins_rows, retention_start = '2031-01-01'); "
                      "CREATE MATERIALIZED VIEW b RETENTIONS 1y" VIEW "; "
@@ -105,17 +105,14 @@ TEST(retention_start, an_export_has_it_for_each_kind_of_relation)
     transfer_fixture_close(&f);
 }
 
-TEST(retention_start, a_start_or_a_schedule_that_is_not_kept_gives_a_warning)
+TEST(retention_start, a_schedule_that_is_not_kept_gives_a_warning)
 {
     static const char *const cases[][2] = {
-        {POLICY("h", IN_MARCH), WARNING "t"},
-        {POLICY("h", "initial_start => 'soon'"), WARNING "t"},
-        {POLICY("h", "initial_start => 5"), WARNING "t"},
         {POLICY("h", "schedule_interval => interval '1 month'"), WARNING "t"},
         {POLICY("h", "schedule_interval => '1 hour', initial_start => now()"), "t"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 3);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE "DELETE FROM h"); /* old rows get a warning of their own */
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         test_context("%s", cases[i][0]);
@@ -123,9 +120,7 @@ TEST(retention_start, a_start_or_a_schedule_that_is_not_kept_gives_a_warning)
         EXPECT_UINT(stored_table(&f.session, "h")->retention_start_ms, 0);
         PREPARE(c, "SELECT remove_retention_policy('h')");
     }
-    (void)session_run(
-        c,
-        "CREATE MATERIALIZED VIEW b WITH (retentions = '1y', retention_start = '2030-1-1')" VIEW);
-    EXPECT_CONTAINS(c->message, "retention_start needs cluster version 4");
+    EXPECT_RUN(c, POLICY("h", "initial_start => 'soon'"), "ERROR 22007");
+    EXPECT_RUN(c, POLICY("h", "initial_start => 5"), "ERROR 42804");
     transfer_fixture_close(&f);
 }

@@ -16,7 +16,7 @@ TEST(rollup_discards, buckets_that_vanish_or_shrink_are_counted)
     for (int i = 0; i < 2; i++) {
         struct session_fixture f;
         struct session_client *c =
-            views_fixture_open(&f, 3, i == 0 ? REPLACING_TABLE : HYPERTABLE, DAYS);
+            views_fixture_open(&f, i == 0 ? REPLACING_TABLE : HYPERTABLE, DAYS);
         PREPARE(c, DROP_ROWS);
         PREPARE(c, "INSERT INTO r VALUES ('2023-10-30 01:00', 1, 'a')");
         EXPECT_RUN(c, RECOMPUTE("days", "2023-10-27", "infinity"), WARNING DONE);
@@ -33,7 +33,7 @@ TEST(rollup_discards, buckets_that_vanish_or_shrink_are_counted)
 TEST(rollup_discards, a_stacked_view_is_named_if_it_follows)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, DAYS "; " WEEKS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, DAYS "; " WEEKS);
     PREPARE(c, DROP_ROWS);
     lead(&f.node);
     PREPARE(c, "BEGIN");
@@ -50,7 +50,7 @@ TEST(rollup_discards, a_complete_correction_gives_no_warning_also_at_other_hours
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 3, HYPERTABLE, VIEW_OF("local", "'1 day', ts, 'Europe/Berlin'"));
+        views_fixture_open(&f, HYPERTABLE, VIEW_OF("local", "'1 day', ts, 'Europe/Berlin'"));
     PREPARE(c, DROP_ROWS);
     PREPARE(c, "BEGIN; INSERT INTO r SELECT t, 2, 'a' FROM "
                "generate_series(timestamptz '2023-08-04 08:00Z', '2023-08-04 11:00Z', '1 hour') t");

@@ -26,7 +26,7 @@ TEST(rollup_drop, the_plan_freezes_the_view_and_its_reader_and_deletes_the_rest)
     struct session_fixture f;
     struct rollup_rest_drop plan = {0};
     struct session_client *c = views_fixture_open(
-        &f, 3, HYPERTABLE,
+        &f, HYPERTABLE,
         VIEW_OF("x", "'1 month', ts") "; CREATE MATERIALIZED VIEW y AS SELECT sum(n) FROM x "
                                       "GROUP BY time_bucket('1 year', b)");
     EXPECT_UINT(run_plan(&f, &plan), 3);
@@ -41,7 +41,7 @@ TEST(rollup_drop, the_plan_freezes_the_view_and_its_reader_and_deletes_the_rest)
 TEST(rollup_drop, a_longer_retention_is_refused_if_an_expiry_has_cut_a_bucket_meanwhile)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, HYPERTABLE, VIEW_OF("x", "'1 month', ts"));
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, VIEW_OF("x", "'1 month', ts"));
     PREPARE(c, "ALTER MATERIALIZED VIEW x SET RETENTIONS 110d");
     PREPARE(c, "BEGIN; SELECT remove_retention_policy('x')");
     lead_and_expire(&f.node);
@@ -55,7 +55,7 @@ TEST(rollup_drop, a_view_that_stores_its_own_buckets_has_no_rest)
 {
     struct session_fixture f;
     struct rollup_rest_drop plan = {0};
-    (void)views_fixture_open(&f, 3, HYPERTABLE, VIEW_OF("x", "'1 day', ts"));
+    (void)views_fixture_open(&f, HYPERTABLE, VIEW_OF("x", "'1 day', ts"));
     EXPECT_UINT(run_plan(&f, &plan), 0);
     EXPECT_UINT(plan.warning.size, 0);
     session_fixture_close(&f);

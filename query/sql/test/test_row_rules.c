@@ -9,7 +9,7 @@ TEST(row_rules, returning_gives_the_stored_values_of_each_kind_of_change)
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TABLE r (ts timestamptz(3), host text, v int, PRIMARY KEY (ts, host))",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO r VALUES ('2024-01-01 00:00:00.0006', 'a', 1.6) RETURNING *",
                "2024-01-01 00:00:00.001+00|a|2");
     EXPECT_STR(c->tag, "INSERT 0 1");
@@ -82,7 +82,7 @@ TEST(row_rules, a_row_that_joins_several_changes_once)
 TEST(row_rules, returning_keeps_the_type_varchar)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE r (s varchar(3))");
     EXPECT_RUN(c, "INSERT INTO r VALUES ('a') RETURNING pg_typeof(s)", "character varying");
     session_fixture_close(&f);

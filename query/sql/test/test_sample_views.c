@@ -18,7 +18,7 @@ static const struct table *find(const struct sql_context *c, const char *name)
 TEST(sample_views, a_view_needs_the_last_value)
 {
     struct session_fixture f;
-    struct session_client *client = tables_fixture_open_at(&f, 4);
+    struct session_client *client = session_fixture_open(&f);
     PREPARE(client, "CREATE TABLE samples (time timestamptz(3) NOT NULL, value float8) "
                     "TAGS (__name__ text NOT NULL, job text NULL, instance text NULL, labels text) "
                     "PRIMARY TAGS (__name__, job, instance, labels)");

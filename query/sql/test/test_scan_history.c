@@ -11,14 +11,20 @@
 #define ALL_TIME " FROM r WHERE ts > '-infinity'"
 #define SPIKE "INSERT INTO r VALUES ('2023-08-10 13:20Z', 180, 'old')"
 
-static struct session_client *open_expired(struct session_fixture *f, const char *table)
+static struct session_client *open_expired_at(struct session_fixture *f, uint32_t version,
+                                              const char *table)
 {
-    struct session_client *c = views_fixture_open(f, 5, table, SPIKE);
+    struct session_client *c = views_fixture_open_at(f, version, table, SPIKE);
     f->node.now_ns -= 2 * SQL_DAY; /* expiry starts a day after KEEP */
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 12h FOR 60d, 1d FOREVER");
     f->node.now_ns += 2 * SQL_DAY;
     lead_and_expire(&f->node);
     return c;
+}
+
+static struct session_client *open_expired(struct session_fixture *f, const char *table)
+{
+    return open_expired_at(f, CLUSTER_VERSION_MAX, table);
 }
 
 TEST(scan_history, each_row_counts_once_under_any_buckets)
@@ -139,7 +145,7 @@ TEST(scan_history, a_view_of_the_user_neither_hides_nor_reads_history)
     PREPARE(c, "CREATE MATERIALIZED VIEW own AS SELECT time_bucket('1 hour', ts) b, count(*) n, "
                "stddev(v) FROM r GROUP BY 1");
     lead(&f.node);
-    EXPECT_RUN(c, "SELECT sum(n) FROM own", "116");
+    EXPECT_RUN(c, "SELECT sum(n) FROM own", WARNING "116");
     EXPECT_RUN(c,
                "SELECT sum(n) FROM (SELECT count(*) n FROM r GROUP BY time_bucket('1 hour', ts)) x",
                WARNING NOTICE "737");
@@ -151,7 +157,7 @@ TEST(scan_history, an_aggregate_that_a_loaded_view_lacked_warns)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 5, REPLACING_TABLE,
+        views_fixture_open(&f, REPLACING_TABLE,
                            "CREATE MATERIALIZED VIEW days AS SELECT time_bucket('1 day', ts), k, "
                            "sum(v), first(v, ts) FROM r GROUP BY 1, 2");
     PREPARE(c, "ALTER TABLE r SET RETENTIONS 30d");
@@ -187,7 +193,6 @@ TEST(scan_history, the_right_to_update_suffices_to_record_a_gap)
 {
     struct session_fixture f;
     struct session_client *c = open_expired(&f, REPLACING_TABLE);
-    EXPECT_OK(raise_cluster_version(&f.node.store, 6));
     become_reader(&f);
     struct session_client root;
     session_connect_as(&root, &f.node, "root");
@@ -202,7 +207,7 @@ TEST(scan_history, the_right_to_update_suffices_to_record_a_gap)
 TEST(scan_history, an_except_from_cluster_version_5_leaves_a_gap)
 {
     struct session_fixture f;
-    struct session_client *c = open_expired(&f, REPLACING_TABLE);
+    struct session_client *c = open_expired_at(&f, CLUSTER_VERSION_5, REPLACING_TABLE);
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 12h FOR 60d, 1d FOREVER EXCEPT (v)");
     EXPECT_OK(raise_cluster_version(&f.node.store, 6));
     PREPARE(c, "ALTER TABLE r KEEP ROWS FOR 30d, 1h FOR 40d, 12h FOR 60d, 1d FOREVER");
@@ -215,9 +220,6 @@ TEST(scan_history, the_default_of_a_user_refuses_only_short_answers)
 {
     struct session_fixture f;
     struct session_client *c = open_expired(&f, REPLACING_TABLE);
-    EXPECT_RUN(c, "ALTER DATABASE d SET on_short_history = 'error'", "ERROR 55000");
-    EXPECT_CONTAINS(c->message, "needs cluster version 6");
-    EXPECT_OK(raise_cluster_version(&f.node.store, 6));
     become_reader(&f);
     PREPARE(c, "ALTER USER ann SET on_short_history = 'error'");
     session_disconnect(c);
@@ -231,7 +233,7 @@ TEST(scan_history, the_default_of_a_user_refuses_only_short_answers)
 TEST(scan_history, a_table_without_keep_shows_its_rows_and_names_a_visible_view)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE, DAYS);
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, DAYS);
     PREPARE(c, "ALTER TABLE r SET RETENTIONS 30d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "SELECT sum(v)" ALL_TIME, "116");

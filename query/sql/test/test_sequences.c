@@ -18,7 +18,7 @@ TEST(sequences, wrong_options_are_refused)
         {"CREATE SEQUENCE s OWNED BY m.nope", "ERROR 42703"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
@@ -26,7 +26,7 @@ TEST(sequences, wrong_options_are_refused)
 TEST(sequences, a_batch_of_rows_draws_its_values_with_one_command)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE SEQUENCE s");
     uint64_t index = f.node.store.index;
     EXPECT_RUN(c, "SELECT sum(nextval('s')) FROM generate_series(1, 1000)", "500500");
@@ -38,7 +38,7 @@ TEST(sequences, each_session_remembers_its_own_values)
 {
     struct session_fixture f;
     struct session_client other;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     session_connect(&other, &f.node);
     PREPARE(c, "CREATE TABLE t (id serial); CREATE SEQUENCE s; INSERT INTO t DEFAULT VALUES");
     EXPECT_RUN(&other, "SELECT currval('t_id_seq')", "ERROR 55000");
@@ -64,7 +64,7 @@ TEST(sequences, an_owner_takes_its_sequence_with_it)
          "DROP TABLE\nt_id_seq|NULL"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (id serial, n int GENERATED ALWAYS AS IDENTITY)");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

@@ -6,7 +6,7 @@
 static void expect_cases(const char *const (*cases)[2], size_t count)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE r (ts timestamptz, v int) TAGS (host text NOT NULL, rack text, site "
                "text) PRIMARY TAGS (host); INSERT INTO r VALUES (1, 1, 'a', 'r1', 's1'), (2, 2, "
                "'b', 'r2', 's2')");

@@ -11,7 +11,7 @@ TEST(sql_account, commits_and_failed_inserts_count_for_their_own_tables)
     struct session_fixture f;
     struct session_client *c = &f.client;
     struct write_account *account = write_account_open(NULL);
-    session_node_open_at(&f.node, CLUSTER_VERSION_4);
+    session_node_open(&f.node);
     session_connect(c, &f.node);
     c->session->backend.account = account;
     EXPECT_RUN(c, "CREATE TABLE a (ts timestamptz PRIMARY KEY, v int)",

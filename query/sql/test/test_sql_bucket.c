@@ -154,7 +154,7 @@ TEST(sql_bucket, buckets_in_the_scan_keep_the_repeated_time_apart)
         c,
         "CREATE TABLE meter (ts timestamptz PRIMARY KEY, v int); INSERT INTO meter SELECT t, "
         "1 FROM generate_series(timestamptz '2024-04-06 14:00Z', '2024-04-06 15:59Z', '1 min') t",
-        "CREATE TABLE\nINSERT 0 120");
+        "NOTICE 00000\nCREATE TABLE\nINSERT 0 120");
 #define HALF_HOURS                                                                                 \
     "SELECT time_bucket('30 min', ts, 'Australia/Lord_Howe'), sum(v) FROM meter GROUP BY 1 ORDER " \
     "BY 1"

@@ -9,7 +9,7 @@
 /* The rows are older than the retention of the second table. */
 static struct session_client *open_with_views(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, "CREATE TABLE kept " FIELDS "; CREATE TABLE brief " FIELDS " RETENTIONS 1d; "
                "INSERT INTO kept VALUES ('2020-01-01 00:10Z', 1, 'a', 'x'), "
                "('2020-01-01 01:10Z', 2, 'a', 'x'), ('2020-01-01 00:10Z', 4, 'b', NULL); "

@@ -8,7 +8,7 @@
 static struct session_client *open_with_table(struct session_fixture *f)
 {
     struct session_client *c = session_fixture_open(f);
-    EXPECT_RUN(c, "CREATE TABLE t " TABLE, "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE t " TABLE, "NOTICE 00000\nCREATE TABLE");
     return c;
 }
 
@@ -47,7 +47,8 @@ TEST(sql_copy, csv_and_binary_read_what_they_write)
                                           "BINARY"};
     struct session_fixture f;
     struct session_client *c = open_with_table(&f);
-    EXPECT_RUN(with(c, rows), "COPY t FROM STDIN; CREATE TABLE u " TABLE, "COPY 2\nCREATE TABLE");
+    EXPECT_RUN(with(c, rows), "COPY t FROM STDIN; CREATE TABLE u " TABLE,
+               "COPY 2\nNOTICE 00000\nCREATE TABLE");
     char *want = mem_strdup(session_run(c, "SELECT * FROM t ORDER BY ts"));
     for (size_t i = 0; i < SQL_COUNT(options); i++) {
         char *out = mem_format("COPY t TO STDOUT %s", options[i]);
@@ -66,7 +67,7 @@ TEST(sql_copy, csv_and_binary_read_what_they_write)
 TEST(sql_copy, an_empty_line_is_a_row_of_one_column)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE one (s text)");
     EXPECT_RUN(with(c, "\na\n\n"), "COPY one FROM STDIN", "COPY 3");
     EXPECT_RUN(with(c, "s\r\n\r\nb"), "COPY one FROM STDIN (FORMAT csv, HEADER)", "COPY 2");
@@ -77,7 +78,7 @@ TEST(sql_copy, an_empty_line_is_a_row_of_one_column)
 TEST(sql_copy, a_dump_keeps_a_byte_order_mark_and_rows_without_columns)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE one (s text); CREATE TABLE none ()");
     EXPECT_RUN(with(c, "\n\n"), "COPY none FROM STDIN", "COPY 2");
     EXPECT_RUN(with(c, "x\n"), "COPY none FROM STDIN", "ERROR 22P04");
@@ -181,7 +182,7 @@ TEST(sql_copy, integers_dates_and_jsonb_are_read_up_to_their_limits)
                                              {"0,0,,[1\n", "ERROR 22P02"},
                                              {"0,0,,\n0,0,,\"\"\"\xc3\"\"\"\n", "ERROR 22021"}};
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TABLE v (b bigint, s smallint, d date, j jsonb)", "CREATE TABLE");
     for (size_t i = 0; i < SQL_COUNT(refused); i++) {
         c->copy_input = bytes_str(refused[i][0]);

@@ -34,7 +34,8 @@ TEST(sql_date_trial, copy_warns_if_nothing_settles_the_order)
 {
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)",
+               "NOTICE 00000\nCREATE TABLE");
     c->copy_input = bytes_str("6/6/24\t1\n6/7/24\t2\n6/30/24\t3\n");
     EXPECT_RUN(c, "COPY t FROM STDIN", "COPY 3");
     c->copy_input = bytes_str("7/7/24\t1\n7/8/24\t2\n");

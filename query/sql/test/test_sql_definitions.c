@@ -9,7 +9,7 @@ static void expect_definition(struct session_client *c, const char *want)
     char *row = mem_format("t|%s", want);
     EXPECT_RUN(c, "SHOW CREATE TABLE t", row);
     EXPECT_RUN(c, "DROP TABLE t", "DROP TABLE");
-    EXPECT_RUN(c, want, "CREATE TABLE");
+    EXPECT_RUN(c, want, "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "SHOW CREATE TABLE t", row);
     mem_free(row);
 }
@@ -23,7 +23,7 @@ TEST(sql_definitions, a_table_with_tags_has_the_types_of_both_dialects)
         "CREATE TABLE t (ts TIMESTAMP(3) NOT NULL, a double, b float(24), c string, "
         "d nvarchar(5), e varbytes(7), \"F g\" uint64 NOT NULL) ATTRIBUTES (h char(2), "
         "i int NULL, k bool) PRIMARY TAGS (h, i) RETENTIONS 2 weeks PARTITION INTERVAL 1h30m",
-        "NOTICE 00000\nCREATE TABLE");
+        "NOTICE 00000\nNOTICE 00000\nCREATE TABLE");
     expect_definition(c,
                       "CREATE TABLE t (\n    ts timestamptz(3) NOT NULL,\n    a double precision,\n"
                       "    b real,\n    c text,\n    d varchar(20),\n    e varbytes(7),\n"
@@ -45,7 +45,7 @@ TEST(sql_definitions, a_table_with_a_primary_key_keeps_the_order_of_its_columns)
     EXPECT_RUN(c,
                "CREATE TABLE t (host text, ts timestamptz, note text, PRIMARY KEY (host, ts));"
                "ALTER TABLE t ADD v int; INSERT INTO t VALUES ('a', 1000, 'n', 5)",
-               "CREATE TABLE\nALTER TABLE\nINSERT 0 1");
+               "NOTICE 00000\nCREATE TABLE\nALTER TABLE\nINSERT 0 1");
     EXPECT_RUN(c, "SELECT * FROM t", "a|1970-01-01 00:00:01+00|n|5");
     EXPECT_RUN(c, "SELECT last(v) FROM t WHERE host = 'a'", "5");
     EXPECT_RUN(c,
@@ -60,41 +60,19 @@ TEST(sql_definitions, a_table_with_a_primary_key_keeps_the_order_of_its_columns)
     session_fixture_close(&f);
 }
 
-TEST(sql_definitions, cluster_version_1_warns_that_it_reorders_columns)
-{
-    struct session_node node;
-    struct session_client c;
-    session_node_open_at(&node, 1);
-    session_connect(&c, &node);
-    EXPECT_RUN(&c, "CREATE TABLE t (ts timestamptz, h text, v int, PRIMARY KEY (ts, h))",
-               "WARNING 01000\nCREATE TABLE");
-    EXPECT_RUN(&c, "INSERT INTO t VALUES (1000, 5, 'a'); SELECT v, h FROM t", "INSERT 0 1\n5|a");
-    EXPECT_RUN(&c, "CREATE TABLE u (ts timestamptz, v int, h text, PRIMARY KEY (ts, h))",
-               "CREATE TABLE");
-    EXPECT_RUN(&c, "CREATE DATABASE e RETENTIONS 1d", "ERROR 55000");
-    session_disconnect(&c);
-    session_node_close(&node);
-}
-
 TEST(sql_definitions, a_table_that_cannot_be_stored_is_refused)
 {
     static const char *const cases[][2] = {
-        {"(ts timestamptz, v int)", "ERROR 55000"},
         {"(v int, ts timestamptz) TAGS (h text) PRIMARY TAGS (h)", "ERROR 42P16"},
-        {"(ts timestamptz, id int PRIMARY KEY)", "ERROR 55000"},
         {"(ts timestamptz PRIMARY KEY) TAGS (h text) PRIMARY TAGS (h)", "ERROR 42P16"},
         {"(ts timestamptz, v int) TAGS (h text) PRIMARY TAGS (v)", "ERROR 42P16"},
         {"(ts timestamptz, PRIMARY KEY (ts, h))", "ERROR 42703"},
         {"(ts timestamptz PRIMARY KEY, ts int)", "ERROR 42701"},
-        {"(ts timestamptz PRIMARY KEY, v numeric)", "ERROR 0A000"},
-        {"(ts timestamptz PRIMARY KEY, v int[])", "ERROR 0A000"},
-        {"(ts timestamptz PRIMARY KEY DEFAULT now())", "ERROR 55000"},
         {"(ts timestamptz(7) PRIMARY KEY)", "ERROR 0A000"},
         {"(ts timestamptz(3) PRIMARY KEY, u timestamptz(9))", "ERROR 0A000"},
         {"(ts timestamptz PRIMARY KEY) RETENTIONS 30", "ERROR 22023"},
         {"(ts timestamptz PRIMARY KEY) RETENTIONS '1d x'", "ERROR 22023"},
         {"(ts timestamptz PRIMARY KEY) RETENTIONS 5000y", "ERROR 54000"},
-        {"AS SELECT 1", "ERROR 55000"},
     };
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
@@ -118,7 +96,8 @@ TEST(sql_definitions, the_default_database_always_exists)
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "SHOW DATABASES; SHOW TABLES FROM defaultdb", "d|NULL\ndefaultdb|NULL");
     EXPECT_RUN(c, "CREATE DATABASE defaultdb", "ERROR 42P04");
-    EXPECT_RUN(c, "CREATE TABLE defaultdb.t (ts timestamptz PRIMARY KEY)", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE defaultdb.t (ts timestamptz PRIMARY KEY)",
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO defaultdb.public.t VALUES (1)", "INSERT 0 1");
     EXPECT_RUN(c, "DROP DATABASE defaultdb", "ERROR 2BP01");
     EXPECT_RUN(c, "DROP DATABASE defaultdb CASCADE", "DROP DATABASE");
@@ -132,11 +111,12 @@ TEST(sql_definitions, new_tables_take_the_retention_of_their_database)
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TS DATABASE e RETENTIONS 30d; USE e", "CREATE TS DATABASE\nSET");
     EXPECT_RUN(c, "CREATE DATABASE IF NOT EXISTS e", "NOTICE 42P04\nCREATE DATABASE");
-    EXPECT_RUN(c, "CREATE TABLE a (ts timestamptz PRIMARY KEY)", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE a (ts timestamptz PRIMARY KEY)", "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "ALTER TS DATABASE e SET RETENTIONS = '36 hours'",
                "NOTICE 00000\nALTER TS DATABASE");
-    EXPECT_RUN(c, "CREATE TABLE b (ts timestamptz PRIMARY KEY)", "CREATE TABLE");
-    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY) RETENTIONS 0", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE b (ts timestamptz PRIMARY KEY)", "NOTICE 00000\nCREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY) RETENTIONS 0",
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "SHOW TABLES; SHOW CREATE DATABASE e",
                "a|30d\nb|36h\nt|NULL\ne|CREATE TS DATABASE e RETENTIONS 36h");
     expect_definition(c, "CREATE TABLE t (\n    ts timestamptz(6) NOT NULL,\n    PRIMARY KEY (ts)\n"
@@ -152,14 +132,13 @@ TEST(sql_definitions, alter_table_applies_all_its_actions_or_none)
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz, a int2, b text) TAGS (h text) PRIMARY TAGS (h)",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO t VALUES (1000, 1, 'x', 'h')", "INSERT 0 1");
     EXPECT_RUN(c, "ALTER TABLE t ADD c int, ADD a int", "ERROR 42701");
     EXPECT_RUN(c, "ALTER TABLE t DROP b, DROP h", "ERROR 42P16");
     EXPECT_RUN(c, "ALTER TABLE t RENAME nope TO c", "ERROR 42703");
-    EXPECT_RUN(c, "ALTER TABLE t ALTER b TYPE int", "ERROR 0A000");
-    EXPECT_RUN(c, "ALTER TABLE t ADD c int NOT NULL", "ERROR 55000");
-    EXPECT_RUN(c, "ALTER TABLE t RENAME TO u", "ERROR 55000");
+    EXPECT_RUN(c, "ALTER TABLE t ALTER b TYPE int", "ERROR 42804");
+    EXPECT_RUN(c, "ALTER TABLE t ADD c int NOT NULL", "ERROR 23502");
     EXPECT_RUN(c, "ALTER TABLE t ADD COLUMN IF NOT EXISTS a int, DROP IF EXISTS c",
                "NOTICE 42701\nNOTICE 00000\nALTER TABLE");
     EXPECT_RUN(c, "ALTER TABLE IF EXISTS nope DROP a", "NOTICE 00000\nALTER TABLE");
@@ -182,7 +161,7 @@ TEST(sql_definitions, what_loses_data_waits_for_the_commit)
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "INSERT INTO m (time, host, i) VALUES (1, 'a', 7)", "INSERT 0 1");
-    uint64_t index = f.node.store.index;
+    uint64_t proposals = f.node.proposal_count;
     for (size_t i = 0; i < SQL_COUNT(statements); i++) {
         test_context("%s", statements[i]);
         EXPECT_RUN(c, "BEGIN", "BEGIN");
@@ -190,13 +169,13 @@ TEST(sql_definitions, what_loses_data_waits_for_the_commit)
         EXPECT_RUN(c, "ROLLBACK; SELECT i FROM m", "ROLLBACK\n7");
     }
     EXPECT_RUN(c, "DROP TABLE m, nope", "ERROR 42P01");
-    EXPECT_UINT(f.node.store.index, index);
+    EXPECT_UINT(f.node.proposal_count, proposals);
     EXPECT_RUN(c, "TRUNCATE TABLE m", "TRUNCATE TABLE");
     EXPECT_RUN(c, "SELECT count(*) FROM m", "0");
     EXPECT_RUN(c,
                "DROP TABLE IF EXISTS m, nope; CREATE TABLE m (ts timestamptz PRIMARY KEY); "
                "INSERT INTO m VALUES (1000)",
-               "NOTICE 00000\nDROP TABLE\nCREATE TABLE\nINSERT 0 1");
+               "NOTICE 00000\nDROP TABLE\nNOTICE 00000\nCREATE TABLE\nINSERT 0 1");
     EXPECT_RUN(c, "TABLE m", "1970-01-01 00:00:01+00");
     session_fixture_close(&f);
 }
@@ -208,12 +187,12 @@ TEST(sql_definitions, show_cardinality_lists_the_largest_table_first)
     EXPECT_RUN(c,
                "CREATE TABLE t (ts timestamp NOT NULL, v int) TAGS (site int NOT NULL, "
                "pod int NOT NULL, note text) PRIMARY TAGS (site, pod)",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO t SELECT now(), 1, i % 2, i, 'x' FROM generate_series(1, 50) i",
                "INSERT 0 50");
     EXPECT_RUN(c, "SET CLUSTER SETTING ts.series.max_per_table = 70", "SET CLUSTER SETTING");
     EXPECT_RUN(c, "DROP TABLE m", "DROP TABLE");
-    EXPECT_RUN(c, "CREATE TABLE a (ts timestamp PRIMARY KEY, v int)", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE a (ts timestamp PRIMARY KEY, v int)", "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "SHOW CARDINALITY",
                "d|t|50|70|pod|50\n"
                "d|a|0|70|NULL|NULL");

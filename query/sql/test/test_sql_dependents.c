@@ -5,7 +5,7 @@
 
 static struct session_client *open_family(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c,
             "CREATE TABLE p (id serial PRIMARY KEY, code int, n int GENERATED ALWAYS AS IDENTITY);"
             "CREATE UNIQUE INDEX codes ON p (code);"

@@ -92,7 +92,8 @@ TEST(sql_encoding, copy_has_an_encoding_of_its_own)
 {
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v text)", "CREATE TABLE");
+    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v text)",
+               "NOTICE 00000\nCREATE TABLE");
     c->copy_input = bytes_str("2024-01-01,caf\xe9 \x80\n");
     c->copy_piece_size = 1;
     EXPECT_RUN(c, "COPY t FROM STDIN (FORMAT csv, ENCODING 'WIN1252')", "COPY 1");

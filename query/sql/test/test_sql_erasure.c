@@ -5,17 +5,12 @@
 #include "tsdb/transaction/recall.h"
 #include "tsdb/view.h"
 
-TEST(sql_erasure, it_needs_cluster_version_4_a_majority_and_no_transaction)
+TEST(sql_erasure, it_needs_a_majority_and_no_transaction)
 {
     struct changes f;
-    struct session_client *c = changes_open_at(&f, 3);
-    (void)session_run(c, "VACUUM (ERASE) a");
-    EXPECT_CONTAINS(c->message, "VACUUM (ERASE) needs cluster version 4");
+    struct session_client *c = changes_open(&f);
     EXPECT_RUN(c, "VACUUM (ERASE false) a", "VACUUM");
     EXPECT_RUN(c, "VACUUM erase", "ERROR 42P01");
-    changes_close(&f);
-
-    c = changes_open_at(&f, 4);
     EXPECT_RUN(c, "ANALYZE (ERASE)", "ERROR 42601");
     EXPECT_RUN(c, "VACUUM (ERASE) missing", "ERROR 42P01");
     EXPECT_RUN(c, "BEGIN; VACUUM (ERASE)", "BEGIN\nERROR 25001");
@@ -47,7 +42,7 @@ static bool recall(struct changes *f, const char *name)
 TEST(sql_erasure, a_recall_changes_no_row_and_no_key_of_an_ordinary_table)
 {
     struct changes f;
-    struct session_client *c = changes_open_at(&f, 4);
+    struct session_client *c = changes_open(&f);
     RUN(c, "CREATE TABLE o (id int PRIMARY KEY, note text UNIQUE)");
     RUN(c, "INSERT INTO o VALUES (1, 'old'), (2, 'two')");
     RUN(c, "CHECKPOINT");

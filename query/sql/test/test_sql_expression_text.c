@@ -41,7 +41,7 @@ TEST(sql_expression_text, a_check_means_the_same_in_every_session_and_is_stored_
         {"starts_with(\"B c\", 'x')", "starts_with(\"B c\", 'x'::text)"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int, \"B c\" text, ts timestamptz, fixed char(3))");
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char *want = mem_format("k %s", cases[i][1]);
@@ -60,7 +60,7 @@ TEST(sql_expression_text, a_check_means_the_same_in_every_session_and_is_stored_
 TEST(sql_expression_text, a_default_follows_its_sequence_into_other_sessions_and_names)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE SEQUENCE s; CREATE TABLE t (a text); CREATE DATABASE e");
     expect_stored(&f, "ALTER a SET DEFAULT", "'s' || nextval('public.S')",
                   "a = ('s'::text || nextval('s'::regclass))");
@@ -89,7 +89,7 @@ TEST(sql_expression_text, what_cannot_be_stored_is_refused)
         {"ALTER TABLE t ALTER a SET DEFAULT nextval('nope')", "ERROR 42P01"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int); CREATE SEQUENCE s; CREATE SEQUENCE z");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

@@ -5,7 +5,7 @@
 static void expect_all(const char *const *conditions, size_t count, const char *expected)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int, s varchar(9), b bool, ts timestamptz, d date, j jsonb)");
     for (size_t i = 0; i < count; i++) {
         char *text = mem_format("CREATE UNIQUE INDEX ON t (a) WHERE %s", conditions[i]);

@@ -7,8 +7,9 @@
 
 static struct session_client *open_with_file(struct transfer_fixture *f, const char *text)
 {
-    struct session_client *c = transfer_fixture_open(f, 2);
-    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)", "CREATE TABLE");
+    struct session_client *c = transfer_fixture_open(f);
+    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)",
+               "NOTICE 00000\nCREATE TABLE");
     scratch_dir_write(&f->dir, "in/a.csv", bytes_str(text));
     return c;
 }

@@ -27,8 +27,6 @@ TEST(sql_kept, each_kind_and_each_relation_is_shown_once)
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
     c->session->backend.figures = list_one;
-    EXPECT_RUN(c, "SHOW CHECKPOINTS", "ERROR 55000");
-    EXPECT_OK(raise_cluster_version(&f.node.store, 5));
     EXPECT_RUN(c, "SHOW CHECKPOINTS",
                "7|1970-01-01 00:00:01+00|delete, drop, restore point \"p\"|d.a, d.b|9");
     session_fixture_close(&f);

@@ -67,7 +67,7 @@ TEST(sql_literal_rows, the_short_path_stores_what_the_general_path_stores)
     EXPECT_RUN(c,
                "SET TIME ZONE 'Asia/Tokyo'; CREATE TABLE t (ts timestamptz PRIMARY KEY, a int2, "
                "b int8, c real, d float8, e bool, f text, g bytea, h timestamptz)",
-               "SET\nCREATE TABLE");
+               "SET\nNOTICE 00000\nCREATE TABLE");
     for (size_t i = 0; i < SQL_COUNT(columns); i++) {
         for (size_t k = 0; k < SQL_COUNT(values); k++) {
             test_context("column %s, value %s", columns[i], values[k]);

@@ -14,9 +14,9 @@ struct pair {
     char state[6];
 };
 
-static void pair_open(struct pair *p, uint32_t cluster_version)
+static void pair_open(struct pair *p)
 {
-    session_node_open_at(&p->node, cluster_version);
+    session_node_open(&p->node);
     p->node.context = p;
     session_connect(&p->a, &p->node);
     session_connect(&p->b, &p->node);
@@ -61,19 +61,10 @@ static const char *ask(struct pair *p, struct session_client *c, const char *let
     return request(p, c, (struct lock_request){locks, strlen(letters), policy, p->granted});
 }
 
-TEST(sql_locks, they_are_refused_below_cluster_version_3)
-{
-    struct pair p;
-    pair_open(&p, 2);
-    EXPECT_STR(ask(&p, &p.a, "A", LOCK_WAIT), "55000");
-    EXPECT_CONTAINS(p.a.message, "needs cluster version 3");
-    pair_close(&p);
-}
-
 TEST(sql_locks, a_lock_that_is_held_or_covered_costs_no_request)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_STR(ask(&p, &p.a, "AbA", LOCK_WAIT), "");
     EXPECT_STR(ask(&p, &p.a, "aAb", LOCK_WAIT), "");
     EXPECT_UINT(p.node.lock_request_count, 1);
@@ -97,7 +88,7 @@ static void commit_a(void *context)
 TEST(sql_locks, a_waiter_learns_the_index_of_the_commit_before_it)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_STR(ask(&p, &p.a, "A", LOCK_WAIT), "");
     p.node.while_waiting = commit_a;
     EXPECT_STR(ask(&p, &p.b, "A", LOCK_WAIT), "");
@@ -109,7 +100,7 @@ TEST(sql_locks, a_waiter_learns_the_index_of_the_commit_before_it)
 TEST(sql_locks, a_failed_block_keeps_only_the_locks_of_its_savepoints)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_STR(ask(&p, &p.a, "A", LOCK_WAIT), "");
     EXPECT_RUN(&p.a, "SAVEPOINT one", "SAVEPOINT");
     EXPECT_STR(ask(&p, &p.a, "AB", LOCK_WAIT), "");
@@ -134,7 +125,7 @@ static void end_lease(void *context)
 TEST(sql_locks, a_lost_lease_fails_the_next_statement_and_the_commit)
 {
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_STR(ask(&p, &p.a, "A", LOCK_WAIT), "");
     EXPECT_STR(ask(&p, &p.b, "B", LOCK_WAIT), "");
     end_lease(&p);
@@ -152,7 +143,7 @@ TEST(sql_locks, a_lease_without_a_lock_lasts_until_the_transaction_ends)
 {
     struct pair p;
     struct sql_context c;
-    pair_open(&p, 3);
+    pair_open(&p);
     sql_context_init(&c, &p.a.session->settings, NULL);
     uint64_t lease = sql_locks_lease(p.a.session->locks, &c);
     EXPECT(lease != 0 && p.a.link.lease == lease);
@@ -168,7 +159,7 @@ TEST(sql_locks, a_request_and_a_session_are_limited)
 {
     static struct lock locks[LOCK_LIMIT_REQUEST + 1];
     struct pair p;
-    pair_open(&p, 3);
+    pair_open(&p);
     EXPECT_STR(request(&p, &p.a, (struct lock_request){locks, SQL_COUNT(locks), LOCK_WAIT, NULL}),
                "54000");
     for (uint32_t round = 0; round <= 10; round++) {

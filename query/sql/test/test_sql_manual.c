@@ -20,7 +20,7 @@ TEST(sql_manual, the_examples_of_the_introduction_run)
     struct session_client *c = session_fixture_open(&f);
     char *page = read_page(TEST_DATA_DIR "/../../../docs/sql.md");
     size_t count = 0;
-    EXPECT_RUN(c, "USE defaultdb", "SET");
+    EXPECT_RUN(c, "USE defaultdb; SET client_min_messages = warning", "SET\nSET");
     for (char *block = strstr(page, "```sql\n"); block != NULL; count++) {
         block += strlen("```sql\n");
         char *end = strstr(block, "```");

@@ -29,7 +29,7 @@ TEST(sql_origins, plain_columns_name_their_place_in_the_declared_order)
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TABLE t (host text, ts timestamptz, v int8, PRIMARY KEY (ts, host))",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_STR(attributes(c, "SELECT * FROM t"), "123");
     EXPECT_STR(attributes(c, "SELECT v AS x, v + 1, host FROM t ORDER BY ts LIMIT 1"), "301");
     EXPECT_STR(attributes(c, "SELECT host, max(v) FROM t GROUP BY 1"), "10");

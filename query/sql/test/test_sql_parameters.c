@@ -54,25 +54,11 @@ TEST(sql_parameters, a_refusal_says_what_is_allowed)
     EXPECT_RUN(c, "ALTER SYSTEM SET wal_levl = replica", "ERROR 42704");
     EXPECT_STR(c->hint, "Did you mean \"wal_level\"?");
     EXPECT_RUN(c, "ALTER SYSTEM SET wal_segment_size = '64MB'", "ERROR 55P02");
-    EXPECT_RUN(c, "ALTER SYSTEM SET statement_timeout = 5", "ERROR 55000");
     EXPECT_RUN(c, "SET checkpoint_timeout = '10min'", "ERROR 55P02");
     EXPECT_RUN(c, "SET synchronous_commit = sometimes", "ERROR 22023");
     EXPECT_RUN(c, "BEGIN; ALTER SYSTEM SET wal_level = logical", "BEGIN\nERROR 25001");
     EXPECT_RUN(c, "ROLLBACK; SHOW wal_level", "ROLLBACK\nreplica");
     session_fixture_close(&f);
-}
-
-TEST(sql_parameters, cluster_version_1_takes_the_units_and_refuses_the_new_settings)
-{
-    struct session_node node;
-    struct session_client c;
-    session_node_open_at(&node, 1);
-    session_connect(&c, &node);
-    EXPECT_RUN(&c, "ALTER SYSTEM SET max_wal_size = '4GB'; SHOW max_wal_size", "ALTER SYSTEM\n4GB");
-    EXPECT_RUN(&c, "ALTER SYSTEM SET wal_level = logical", "ERROR 55000");
-    EXPECT_CONTAINS(c.message, "tidemark upgrade finalize");
-    session_disconnect(&c);
-    session_node_close(&node);
 }
 
 TEST(sql_parameters, sys_names_find_the_catalog_unless_a_table_has_them)
@@ -88,7 +74,7 @@ TEST(sql_parameters, sys_names_find_the_catalog_unless_a_table_has_them)
     EXPECT_RUN(c,
                "CREATE TABLE sys_user (ts TIMESTAMPTZ NOT NULL, v INT) TAGS (k INT NOT NULL) "
                "PRIMARY TAGS (k); SELECT count(*) FROM sys_user",
-               "CREATE TABLE\n0");
+               "NOTICE 00000\nCREATE TABLE\n0");
     EXPECT_RUN(c, "DROP TABLE IF EXISTS sys_class", "NOTICE 00000\nDROP TABLE");
     EXPECT_RUN(c, "SELECT sys_nothing()", "ERROR 42883");
     session_fixture_close(&f);

@@ -30,7 +30,7 @@ TEST(sql_relation_names, a_statement_refuses_a_relation_of_another_kind)
         {"DROP INDEX IF EXISTS nope", "NOTICE 00000\nDROP INDEX"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a int); CREATE INDEX i ON t (a); CREATE SEQUENCE s");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -41,7 +41,7 @@ TEST(sql_relation_names, a_statement_refuses_a_relation_of_another_kind)
 TEST(sql_relation_names, a_chosen_name_is_free_and_has_at_most_63_bytes)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(
         c,
         "CREATE SEQUENCE t_a_seq; CREATE TABLE t_pkey (a int CONSTRAINT t_a_check CHECK (a > 0));"
@@ -58,7 +58,7 @@ TEST(sql_relation_names, a_chosen_name_is_free_and_has_at_most_63_bytes)
 TEST(sql_relation_names, the_default_database_is_created_for_its_first_relation)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     EXPECT_RUN(c, "CREATE TABLE defaultdb.t (a serial); INSERT INTO defaultdb.t DEFAULT VALUES",
                "CREATE TABLE\nINSERT 0 1");
     EXPECT_RUN(c, "CREATE SEQUENCE nope.s", "ERROR 3D000");

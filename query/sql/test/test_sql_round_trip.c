@@ -180,14 +180,14 @@ static void round_trip(uint64_t seed)
                                          "chunk_rows = 0"};
     struct random r = random_seeded(seed);
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 2);
+    struct session_client *c = transfer_fixture_open(&f);
     char *text = mem_format(
         "CREATE TABLE t (s text, ts timestamptz(%d), t2 timestamptz, i2 int2, i4 int4, i8 int8, "
         "u uint64, f4 real, f8 float8, b bool, y bytea, k text NULL, n int2, PRIMARY KEY (ts, k, "
         "n)) "
         "TAGS (gt timestamptz, g8 int8, gu uint64, g4 real, gd float8, gb bool, gy bytea, gs text)",
         3 * (int)(1 + (seed % 3)));
-    EXPECT_RUN(c, text, "CREATE TABLE");
+    EXPECT_RUN(c, text, "NOTICE 00000\nCREATE TABLE");
     mem_free(text);
     write_rows(&r, &f.session.node);
     const char *delimiter = PICK(&r, delimiters);

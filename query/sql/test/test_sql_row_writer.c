@@ -9,7 +9,7 @@ TEST(sql_row_writer, every_stored_type_is_written_as_column_and_as_tag)
                "CREATE TABLE t (ts timestamptz, a int2, b int4, c int8, d real, e float8, f bool, "
                "g text, h bytea, i timestamptz) TAGS (k int2, l int8, m real, n float8, o bool, "
                "p text, q bytea, r timestamptz) PRIMARY TAGS (k)",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c,
                "INSERT INTO t VALUES (1000, -1, 2, 3, 0.1, 'NaN', true, 'é', '\\x00ff', "
                "'1960-01-01', -4, 0, 0.1, 1e300, false, '', '\\x01', 2000);"
@@ -31,7 +31,7 @@ TEST(sql_row_writer, violations_have_the_states_of_postgresql)
     EXPECT_RUN(c,
                "CREATE TABLE t (ts timestamptz, n int2 NOT NULL, s varchar(3)) TAGS (h text) "
                "PRIMARY TAGS (h)",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO t VALUES (1, 1, 'a', 'h'), (2, NULL, 'a', 'h')", "ERROR 23502");
     EXPECT_RUN(c, "INSERT INTO t VALUES (1, 1, 'a')", "ERROR 23502");
     EXPECT_CONTAINS(c->message, "\"h\"");
@@ -81,7 +81,6 @@ TEST(sql_row_writer, a_new_varchar_counts_characters_and_can_only_grow)
 {
     struct session_fixture f;
     struct session_client *c = session_fixture_open(&f);
-    EXPECT_OK(raise_cluster_version(&f.node.store, 3));
     EXPECT_RUN(c,
                "CREATE TABLE t (ts timestamptz, s varchar(2), n nvarchar(1)) TAGS (h char(2), g "
                "varchar(1)) PRIMARY TAGS (h)",
@@ -104,19 +103,5 @@ TEST(sql_row_writer, a_new_varchar_counts_characters_and_can_only_grow)
         "SELECT column_name, character_maximum_length, character_octet_length FROM "
         "information_schema.columns WHERE table_name = 't' AND data_type ~ 'vary' ORDER BY 1",
         "h|2|8\nm|1|4\nn|4|16\ns|3|12");
-    session_fixture_close(&f);
-}
-
-TEST(sql_row_writer, a_varchar_of_cluster_version_2_counts_bytes_until_it_is_altered)
-{
-    struct session_fixture f;
-    struct session_client *c = session_fixture_open(&f);
-    EXPECT_RUN(c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, s varchar(2))", "CREATE TABLE");
-    EXPECT_RUN(c, "ALTER TABLE t ADD j jsonb", "ERROR 0A000");
-    EXPECT_CONTAINS(c->message, "needs cluster version 3");
-    EXPECT_OK(raise_cluster_version(&f.node.store, 3));
-    EXPECT_RUN(c, "INSERT INTO t VALUES (1, '°C')", "ERROR 22001");
-    EXPECT_RUN(c, "ALTER TABLE t ALTER s TYPE varchar(2)", "ALTER TABLE");
-    EXPECT_RUN(c, "INSERT INTO t VALUES (1, '°C')", "INSERT 0 1");
     session_fixture_close(&f);
 }

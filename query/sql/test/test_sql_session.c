@@ -33,7 +33,7 @@ TEST(sql_session, a_table_is_created_filled_and_read)
     EXPECT_RUN(c,
                "CREATE TABLE t (ts timestamptz NOT NULL, v float8) TAGS (host text NOT NULL) "
                "PRIMARY TAGS (host)",
-               "CREATE TABLE");
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO t VALUES ('2024-01-01 00:00:00', 1.5, 'a'), (('now'), 2, 'b')",
                "INSERT 0 2");
     EXPECT_RUN(c, "SELECT * FROM t ORDER BY ts",
@@ -115,7 +115,7 @@ TEST(sql_session, a_prepared_query_follows_its_table_unless_the_result_changes)
     EXPECT(parse(c, "count", "SELECT count(*) FROM m"));
     EXPECT_OK(drop_table(&f.node.store, "m"));
     EXPECT_RUN(c, "CREATE TABLE m (ts timestamptz PRIMARY KEY); INSERT INTO m VALUES (1)",
-               "CREATE TABLE\nINSERT 0 1");
+               "NOTICE 00000\nCREATE TABLE\nINSERT 0 1");
     EXPECT(bind_texts(c, "", "count", NULL, 0));
     EXPECT(!execute(c, "", 0));
     EXPECT(!bind_texts(c, "", "all", NULL, 0));

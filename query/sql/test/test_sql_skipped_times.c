@@ -8,7 +8,7 @@
 
 static struct session_client *open_in_berlin(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, "CREATE TABLE r (dev int, at timestamp, v int, PRIMARY KEY (dev, at));"
                "CREATE TABLE o (at timestamptz(0), local timestamp);"
                "CREATE TABLE h (LIKE o) WITH (tsdb.hypertable);"

@@ -14,7 +14,7 @@ static struct session_client other;
 /* The slot has four transactions of three changes each. */
 static void open_slot(void)
 {
-    session_node_open_at(&node, 3);
+    session_node_open(&node);
     session_connect(&client, &node);
     session_connect(&other, &node);
     EXPECT_RUN(&client, "CREATE TABLE t (n int PRIMARY KEY)", "CREATE TABLE");

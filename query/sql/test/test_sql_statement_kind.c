@@ -48,7 +48,7 @@ TEST(sql_statement_kind, what_tidemark_will_not_have_is_refused_with_an_alternat
         {"CREATE EXTENSION pg_partman", "time-series table"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         test_context("%s", cases[i][0]);
         EXPECT_CONTAINS(session_run(c, cases[i][0]), "ERROR");

@@ -97,7 +97,7 @@ TEST(sql_statement_log, a_long_text_is_cut_between_characters)
 TEST(sql_statement_log, only_an_admin_changes_the_threshold)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     EXPECT_RUN(&f.root, "GRANT ALL ON DATABASE d TO ann", "GRANT");
     EXPECT_RUN(&f.root, "SET log_min_duration_statement = -2", "ERROR 22023");
     EXPECT_RUN(&f.root, "ALTER DATABASE d SET log_min_duration_statement = 0", "ALTER DATABASE");

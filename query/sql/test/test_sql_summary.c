@@ -121,7 +121,7 @@ TEST(sql_summary, sketches_that_exceed_the_memory_of_a_statement_spill)
 TEST(sql_summary, tables_and_views_hold_summaries)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE VIEW v AS SELECT to_timestamp(n % 2) ts, percentile_agg(n) p, "
                "candlestick_agg(to_timestamp(n), n, 1) c FROM generate_series(1, 9) n GROUP BY 1");
     PREPARE(c, "CREATE TABLE plain AS TABLE v");
@@ -129,11 +129,6 @@ TEST(sql_summary, tables_and_views_hold_summaries)
     PREPARE(c, "SELECT create_hypertable('series', 'ts')");
     PREPARE(c, "INSERT INTO series TABLE plain");
     EXPECT_RUN(c, "SELECT mean(rollup(p)), close(rollup(c)) FROM series", "5|9");
-    session_fixture_close(&f);
-    c = tables_fixture_open_at(&f, 3);
-    EXPECT_RUN(c, "CREATE TABLE t AS SELECT percentile_agg(1)", "ERROR 0A000");
-    EXPECT_CONTAINS(c->message, "cluster version 4");
-    EXPECT_RUN(c, "CREATE TABLE t (p uddsketch[])", "ERROR 0A000");
     session_fixture_close(&f);
 }
 
@@ -203,25 +198,18 @@ TEST(sql_summary, a_bucket_begins_in_the_last_state_of_the_one_before)
                "on|2|7\noff|7|10\noff|10|14\non|14|20\non|20|30");
 }
 
-TEST(sql_summary, gauges_and_states_are_stored_from_cluster_version_5_on)
+TEST(sql_summary, gauges_and_states_are_stored)
 {
     static const char *const statements[] = {
         "CREATE TABLE a (g gaugesummary, s stateagg[])",
         "CREATE VIEW b AS SELECT state_agg(ts, v) FROM z",
         ("CREATE MATERIALIZED VIEW c AS SELECT time_bucket('1h', ts), k, delta(gauge_agg(ts, v)) "
          "FROM z GROUP BY 1, 2")};
-    for (uint32_t version = 4; version <= 5; version++) {
-        struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, version);
-        PREPARE(c, "CREATE TABLE z (ts timestamptz, k text, v int, PRIMARY KEY (k, ts))");
-        for (size_t i = 0; i < SQL_COUNT(statements); i++) {
-            if (version == 5) {
-                PREPARE(c, statements[i]);
-            } else {
-                EXPECT_RUN(c, statements[i], "ERROR 0A000");
-                EXPECT_CONTAINS(c->message, "cluster version 5");
-            }
-        }
-        session_fixture_close(&f);
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    PREPARE(c, "CREATE TABLE z (ts timestamptz, k text, v int, PRIMARY KEY (k, ts))");
+    for (size_t i = 0; i < SQL_COUNT(statements); i++) {
+        PREPARE(c, statements[i]);
     }
+    session_fixture_close(&f);
 }

@@ -21,7 +21,7 @@ TEST(sql_temporary_names, hide_a_permanent_table_from_their_own_session)
     };
     struct session_fixture f;
     struct session_client other;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SELECT 1 AS id INTO s; CREATE VIEW v AS TABLE s; PREPARE q AS TABLE s");
     EXPECT_CASES(c, cases);
     session_connect(&other, &f.node);
@@ -57,7 +57,7 @@ TEST(sql_temporary_names, are_refused_in_permanent_objects)
         {"SELECT 1 INTO temp; TABLE public.temp", "SELECT 1\n1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id int PRIMARY KEY); "
                "CREATE TEMP TABLE s (id serial PRIMARY KEY, ts timestamptz NOT NULL)");
     EXPECT_CASES(c, cases);
@@ -81,7 +81,7 @@ TEST(sql_temporary_names, are_found_at_their_place_in_the_search_path)
         {"SET search_path = pg_temp, pg_catalog, public; TABLE pg_am", "SET\n4"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SELECT 1 n INTO s");
     PREPARE(c, "SELECT 2 n INTO TEMP s; SELECT 3 n INTO TEMP own; SELECT 4 n INTO TEMP pg_am; "
                "PREPARE q AS TABLE s");
@@ -102,7 +102,7 @@ TEST(sql_temporary_names, are_given_to_new_tables_if_the_search_path_begins_with
          "tttpp"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SET search_path = pg_temp, public");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -128,7 +128,7 @@ TEST(sql_temporary_names, hide_nothing_from_stored_definitions)
          "nextval('pg_temp.\"O_id_seq\"'::regclass)"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE \"O\" (id serial); CREATE VIEW v AS TABLE \"O\"");
     PREPARE(c, "SELECT setval('\"O_id_seq\"', 100)");
     PREPARE(c, "CREATE TEMP TABLE \"O\" (id serial)");

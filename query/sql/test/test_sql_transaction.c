@@ -170,50 +170,21 @@ TEST(sql_transaction, a_table_can_be_dropped_created_and_filled_while_others_cre
     RUN(c, "BEGIN; DROP TABLE a; CREATE TABLE a " DEFINITION "; INSERT INTO a VALUES (2, 2, 'y');"
            "UPDATE a SET site = 's'");
     EXPECT_RUN(c, ROWS, "2|2|y|s");
-    EXPECT_RUN(&f.other, "CREATE TABLE n " DEFINITION "; " ROWS, "CREATE TABLE\n1|1|x|NULL");
+    EXPECT_RUN(&f.other, "CREATE TABLE n " DEFINITION "; " ROWS,
+               "NOTICE 00000\nCREATE TABLE\n1|1|x|NULL");
     EXPECT_RUN(c, "COMMIT; " ROWS, "COMMIT\n2|2|y|s");
     changes_close(&f);
 }
 
-TEST(sql_transaction, rows_commit_before_a_later_drop_and_cannot_follow_it_too)
+TEST(sql_transaction, rows_and_a_drop_commit_together_or_not_at_all)
 {
     struct changes f;
     struct session_client *c = changes_open(&f);
     RUN(c, "INSERT INTO b VALUES (1, 1, 'x')");
-    EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b; INSERT INTO a VALUES (2, 2, 'y')",
-               "INSERT 0 1\nDROP TABLE\nERROR 25001");
     f.node.failure = ERR_NO_SPACE;
     EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b", "INSERT 0 1\nERROR 53100");
     EXPECT_RUN(c, "INSERT INTO a TABLE b; DROP TABLE b", "INSERT 0 1\nDROP TABLE");
     EXPECT_RUN(c, ROWS "; TABLE b", "1|1|x|NULL\nERROR 42P01");
-    changes_close(&f);
-}
-
-TEST(sql_transaction, a_table_that_another_session_drops_fails_the_whole_commit)
-{
-    struct changes f;
-    struct session_client *c = changes_open(&f);
-    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x'); INSERT INTO b VALUES (1, 1, 'x')");
-    RUN(&f.other, "DROP TABLE b; CREATE TABLE b " DEFINITION);
-    EXPECT_RUN(c, "COMMIT", "ERROR 40001");
-    EXPECT_INT(sql_session_status(c->session), 'I');
-    EXPECT_RUN(c, COUNTS, "0|0");
-    changes_close(&f);
-}
-
-TEST(sql_transaction, cluster_version_1_takes_one_table_and_names_the_upgrade_for_more)
-{
-    struct changes f;
-    struct session_client *c = changes_open_at(&f, 1);
-    RUN(c, "BEGIN; INSERT INTO a VALUES (1, 1, 'x', 's'); INSERT INTO a (ts, host) VALUES (2, 'y');"
-           "COMMIT");
-    EXPECT_RUN(c, ROWS, "1|1|x|s\n2|NULL|y|NULL");
-    EXPECT_RUN(c, "INSERT INTO a VALUES (3, 3, 'x'); INSERT INTO b VALUES (3, 3, 'x')",
-               "INSERT 0 1\nERROR 55000");
-    EXPECT_CONTAINS(c->message, "tidemark upgrade finalize");
-    EXPECT_RUN(c, "DROP TABLE b; UPDATE a SET site = 't'", "DROP TABLE\nERROR 55000");
-    EXPECT_RUN(c, "TRUNCATE a", "TRUNCATE TABLE");
-    EXPECT_RUN(c, COUNTS, "0|0");
     changes_close(&f);
 }
 

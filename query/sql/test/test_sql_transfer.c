@@ -10,11 +10,11 @@
 
 static struct session_client *open_with_rows(struct transfer_fixture *f)
 {
-    struct session_client *c = transfer_fixture_open(f, 2);
+    struct session_client *c = transfer_fixture_open(f);
     EXPECT_RUN(c,
                "DROP TABLE m; CREATE TABLE t (ts timestamptz(3) NOT NULL, v int, s varchar(5)) "
                "TAGS (host text NOT NULL) PRIMARY TAGS (host)",
-               "DROP TABLE\nCREATE TABLE");
+               "DROP TABLE\nNOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(c, "INSERT INTO t VALUES (1, 1, '', 'a'), (2, NULL, 'x,\"y', 'a')", "INSERT 0 2");
     return c;
 }
@@ -82,8 +82,9 @@ TEST(sql_transfer, a_query_gives_only_data)
 TEST(sql_transfer, definitions_come_back_equal)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 2);
-    session_run(c, "CREATE DATABASE \"a b\" RETENTIONS 90d POLICY \"p 1\";"
+    struct session_client *c = transfer_fixture_open(&f);
+    session_run(c, "SET client_min_messages = warning;"
+                   "CREATE DATABASE \"a b\" RETENTIONS 90d POLICY \"p 1\";"
                    "CREATE TABLE \"a b\".\"../t\" (k int, ts timestamptz(9), PRIMARY KEY (ts, k)) "
                    "TAGS (g text) RETENTIONS 0 WITH (joins_rows);"
                    "ALTER TABLE \"a b\".\"../t\" ADD COLUMN \"x\"\"y\" real;"
@@ -100,20 +101,6 @@ TEST(sql_transfer, definitions_come_back_equal)
     EXPECT_RUN(c, "SHOW CREATE \"a b\".\"../t\"; SHOW CREATE DATABASE \"a b\"", before);
     EXPECT_RUN(c, "SELECT * FROM \"a b\".\"../t\"", "1|1970-01-01 00:00:00+00|g|4");
     mem_free(before);
-    transfer_fixture_close(&f);
-}
-
-TEST(sql_transfer, cluster_version_1_takes_columns_in_their_declared_order)
-{
-    struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 1);
-    scratch_dir_write(&f.dir, "x/meta.sql",
-                      bytes_str("CREATE TABLE t (k int, ts timestamptz, v int, PRIMARY KEY (ts, k))"
-                                " RETENTIONS 0d; COMMENT ON TABLE t IS 'a;b';"));
-    scratch_dir_write(&f.dir, "x/n1.0.csv", bytes_str("1," TIME_1 ",2"));
-    EXPECT_RUN(c, "IMPORT TABLE CREATE USING " URL("x/meta.sql") " CSV DATA (" URL("x") ")",
-               "NOTICE 00000\nWARNING 01000\n" IMPORTED(1));
-    EXPECT_RUN(c, "SELECT k, v FROM t", "1|2");
     transfer_fixture_close(&f);
 }
 
@@ -164,6 +151,17 @@ TEST(sql_transfer, a_wrong_dialect_stops_early)
     transfer_fixture_close(&f);
 }
 
+static void fail_this(void *node)
+{
+    ((struct session_node *)node)->failure = ERR_NO_SPACE;
+}
+
+/* An import first announces itself, and then proposes its rows. */
+static void fail_the_next(void *node)
+{
+    ((struct session_node *)node)->before_proposal = fail_this;
+}
+
 TEST(sql_transfer, a_missing_chunk_and_a_failed_commit_are_reported)
 {
     struct transfer_fixture f;
@@ -173,7 +171,8 @@ TEST(sql_transfer, a_missing_chunk_and_a_failed_commit_are_reported)
     EXPECT_RUN(c, "IMPORT DATABASE CSV DATA (" URL("x") ") WITH into_db = 'e'",
                "WARNING 01000\n-|succeeded|1|1|0|0|table \"t\" was exported with 2 rows, but its "
                "files have 1");
-    f.session.node.failure = ERR_NO_SPACE;
+    f.session.node.before_proposal = fail_the_next;
+    f.session.node.context = &f.session.node;
     EXPECT_RUN(c, "IMPORT DATABASE CSV DATA (" URL("x") ") WITH data_only", "ERROR 53100");
     EXPECT_CONTAINS(c->where, "rows stored: 0");
     transfer_fixture_close(&f);

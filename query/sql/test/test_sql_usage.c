@@ -17,7 +17,7 @@ static void reconnect(struct access_fixture *f)
 TEST(sql_usage, a_user_stays_within_its_limits_and_an_admin_gets_its_reserve)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     EXPECT_RUN(&f.root,
                "ALTER USER ann CONNECTION LIMIT 1; ALTER SYSTEM SET max_running_statements = 1; "
                "ALTER USER ann SET max_user_memory = '4MB'",
@@ -59,7 +59,7 @@ TEST(sql_usage, defaults_have_the_precedence_of_postgresql)
         {"ALTER SYSTEM RESET ALL", "0|default"},
     };
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     for (size_t i = 0; i < SQL_COUNT(steps); i++) {
         EXPECT_CONTAINS(session_run(&f.root, steps[i][0]), "ALTER ");
         reconnect(&f);
@@ -75,7 +75,7 @@ TEST(sql_usage, defaults_have_the_precedence_of_postgresql)
 TEST(sql_usage, an_open_session_follows_the_cluster_unless_it_has_set_the_value)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     EXPECT_RUN(&f.ann, "SET lock_timeout = 0", "SET");
     EXPECT_RUN(&f.ann, "BEGIN; SET work_mem = '1MB'; ROLLBACK; BEGIN",
                "BEGIN\nSET\nROLLBACK\nBEGIN");
@@ -94,7 +94,7 @@ TEST(sql_usage, an_open_session_follows_the_cluster_unless_it_has_set_the_value)
 TEST(sql_usage, the_ordinary_keys_of_a_database_come_between_the_cluster_and_the_user)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     EXPECT_RUN(&f.root, "ALTER SYSTEM SET ordinary_keys = on; SHOW ordinary_keys",
                "ALTER SYSTEM\non");
     EXPECT_RUN(&f.root, "ALTER DATABASE d SET ordinary_keys = off; SHOW ordinary_keys",
@@ -119,7 +119,7 @@ TEST(sql_usage, a_user_sees_its_limits_and_cannot_raise_them)
         {"ALTER USER ann RESET ALL", "ALTER ROLE"},
     };
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     EXPECT_RUN(&f.root,
                "ALTER USER ann SET max_statement_time = 5000; ALTER USER ann NOLOGIN CONNECTION "
                "LIMIT 2 VALID UNTIL '2400-01-01'",
@@ -157,22 +157,9 @@ TEST(sql_usage, bad_limits_are_refused)
         {"ALTER USER root SET max_statement_time = 1", "WARNING 01000\nALTER ROLE"},
     };
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         EXPECT_RUN(&f.root, cases[i][0], cases[i][1]);
     }
-    access_fixture_close(&f);
-}
-
-TEST(sql_usage, an_older_cluster_takes_only_the_options_that_limit_nothing)
-{
-    struct access_fixture f;
-    access_fixture_open_at(&f, 3);
-    EXPECT_RUN(&f.root, "ALTER USER ann PASSWORD 'b' LOGIN CONNECTION LIMIT -1", "ALTER ROLE");
-    EXPECT_RUN(&f.root, "ALTER USER ann PASSWORD 'b' NOLOGIN", "ERROR 55000");
-    EXPECT_RUN(&f.root, "CREATE USER bob CONNECTION LIMIT 5", "ERROR 55000");
-    EXPECT_RUN(&f.root, "CREATE TOKEN t VALID UNTIL '2030-01-01'", "ERROR 55000");
-    EXPECT_RUN(&f.root, "ALTER USER ann SET work_mem = 1", "ERROR 55000");
-    EXPECT_CONTAINS(f.root.message, "cluster version 4");
     access_fixture_close(&f);
 }

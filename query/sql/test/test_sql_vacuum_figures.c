@@ -95,17 +95,3 @@ TEST(sql_vacuum_figures, a_transaction_keeps_its_id_and_others_see_it_open)
     EXPECT_RUN(c, "SELECT txid_snapshot_xmin('4:9:4'), txid_snapshot_xmax('4:9:4')", "4|9");
     close_watched(&f);
 }
-
-TEST(sql_vacuum_figures, cluster_version_1_refuses_with_a_hint)
-{
-    static const char *const statements[] = {"VACUUM", "ANALYZE", "SELECT txid_current()",
-                                             "UPDATE a SET v = 2", "DELETE FROM a WHERE v = 1"};
-    struct changes f;
-    struct session_client *c = changes_open_at(&f, 1);
-    RUN(c, "INSERT INTO a VALUES (1, 1, 'x')");
-    for (size_t i = 0; i < SQL_COUNT(statements); i++) {
-        (void)session_run(c, statements[i]);
-        EXPECT_CONTAINS(c->message, "tidemark upgrade finalize");
-    }
-    changes_close(&f);
-}

@@ -13,7 +13,7 @@
 
 static struct session_client *open_policy(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = views_fixture_open(f, 4, table, DAYS);
+    struct session_client *c = views_fixture_open(f, table, DAYS);
     EXPECT_RUN(c, POLICY("days", "interval '1 month'"), NOTICED "t");
     return c;
 }
@@ -48,7 +48,7 @@ TEST(start_offset, a_purge_says_nothing_of_a_view_without_buckets_before_the_off
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 4, HYPERTABLE, DAYS "; " VIEW_OF("years", "'1 year', ts"));
+        views_fixture_open(&f, HYPERTABLE, DAYS "; " VIEW_OF("years", "'1 year', ts"));
     PREPARE(c, POLICY("days", "'1 month'") "; " POLICY("years", "'11 months'"));
     EXPECT_RUN(c, PURGE, NOTICED "DELETE 406");
     EXPECT_CONTAINS(c->message, "\"days\"");
@@ -76,7 +76,7 @@ TEST(start_offset, the_old_rows_of_a_dump_give_no_warning)
 TEST(start_offset, the_old_rows_of_an_import_warn_only_if_the_view_was_there)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, DUMPED "; " OLD_ROW);
     lead(&f.session.node);
     PREPARE(c, "EXPORT INTO CSV " URL("x") " FROM DATABASE d");
@@ -93,7 +93,7 @@ TEST(start_offset, a_purge_keeps_the_months_of_a_stacked_view_whose_source_follo
 {
     struct session_fixture f;
     struct session_client *c = views_fixture_open(
-        &f, 4, HYPERTABLE,
+        &f, HYPERTABLE,
         DAYS "; CREATE MATERIALIZED VIEW x WITH (start_offset = '7 days') AS "
              "SELECT time_bucket('1 month', b) b, sum(n) n FROM days GROUP BY 1");
     EXPECT_RUN(c, PURGE, NOTICED "DELETE 406");
@@ -114,7 +114,7 @@ TEST(start_offset, r14_a_purge_keeps_a_month_that_is_only_partly_older_than_the_
         {"BEGIN; DELETE FROM r WHERE ts < '2023-12-25'", "BEGIN\nWARNING 01000\nDELETE 8"},
     };
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, HYPERTABLE, MONTHS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, MONTHS);
     EXPECT_CASES(c, cases);
     EXPECT_CONTAINS(c->message, "2023-12-01 00:00:00+00 of \"months\" is now incomplete");
     session_fixture_close(&f);
@@ -168,7 +168,7 @@ TEST(start_offset, r14_a_purge_after_a_change_of_its_rows_succeeds_with_a_warnin
 TEST(start_offset, a_purge_and_its_notice_need_no_right_on_the_view)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     PREPARE(&f.root, "CREATE MATERIALIZED VIEW x WITH (start_offset = '1 day') AS SELECT sum(v) "
                      "FROM t GROUP BY time_bucket('1h', ts); GRANT DELETE ON t TO ann");
     lead(&f.node);
@@ -198,20 +198,10 @@ TEST(start_offset, is_shown_replaced_and_removed)
     session_fixture_close(&f);
 }
 
-TEST(start_offset, warns_before_cluster_version_4)
-{
-    struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, DAYS);
-    EXPECT_RUN(c, POLICY("days", "interval '1 month'"), "WARNING 01000\nt");
-    EXPECT_CONTAINS(c->message, "upgrade finalize");
-    EXPECT_RUN(c, "SELECT start_offset FROM pg_stat_materialized_views", "NULL");
-    session_fixture_close(&f);
-}
-
 TEST(start_offset, a_delete_names_no_view_that_its_user_may_not_see)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 5);
+    access_fixture_open(&f);
     PREPARE(&f.root, REPLACING_TABLE "; " HALF_YEAR "; GRANT SELECT, DELETE ON r TO ann");
     PREPARE(&f.root, VIEW_OF("secret WITH (start_offset = '1 day')", "'1 day', ts"));
     lead(&f.node);

@@ -15,7 +15,7 @@ TEST(table_options, make_the_table_that_the_clauses_make)
          "time = 'At', primary_tags = '\"a,b\"', fillfactor = 50)"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char *shown[2];
         for (size_t k = 0; k < 2; k++) {

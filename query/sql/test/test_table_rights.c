@@ -6,7 +6,6 @@
 static void open_with_grant(struct access_fixture *f, const char *grant)
 {
     access_fixture_open(f);
-    EXPECT_OK(raise_cluster_version(&f->node.store, 3));
     PREPARE(&f->root, "CREATE TABLE p (id serial PRIMARY KEY, v int); CREATE SEQUENCE s;"
                       "CREATE TABLE child (p int REFERENCES p); CREATE TABLE alone (id serial)");
     PREPARE(&f->root, grant);

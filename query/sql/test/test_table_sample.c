@@ -7,7 +7,7 @@ TEST(table_sample, sampled_rows_can_be_locked)
         {"SELECT v FROM t TABLESAMPLE SYSTEM (100) WHERE v = 1 FOR UPDATE", "1"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, ORDINARY);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);

@@ -13,7 +13,7 @@ static const char *copy(struct session_client *c, const char *columns, const cha
 
 static struct session_client *begin(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open(f);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, "CREATE TABLE cpu (time timestamptz, d text, n int, tag_id int8, v int) "
                "TAGS (h text NULL, site text) PRIMARY TAGS (h) WITH (joins_rows)");
     PREPARE(c, "SET application_name = telegraf");

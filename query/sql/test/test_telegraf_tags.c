@@ -4,7 +4,7 @@
 TEST(telegraf_tags, only_a_column_that_telegraf_has_just_added_becomes_a_tag)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE j (time timestamptz PRIMARY KEY, v float8) WITH (joins_rows)");
     PREPARE(c, "BEGIN; ALTER TABLE j ADD a text; COMMENT ON COLUMN j.a IS 'tag'; COMMIT");
     PREPARE(c, "SET application_name = telegraf");

@@ -7,7 +7,7 @@
 TEST(temporary_cursors, copies_every_type_and_leaves_open_cursors_alone)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(
         c,
         "CREATE TEMP TABLE s AS SELECT i::int2 AS id, i % 2 = 0 AS b, i / 3.0::real AS r, "
@@ -34,7 +34,7 @@ TEST(temporary_cursors, copies_every_type_and_leaves_open_cursors_alone)
 TEST(temporary_cursors, counts_as_memory_while_a_cursor_keeps_it)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TEMP TABLE s AS SELECT i, repeat('x', 20000) FROM generate_series(1, 99) i");
     f.node.pool.limit = atomic_load(&f.node.pool.used) + (16 * LIMIT_MIB);
     int count = 0;

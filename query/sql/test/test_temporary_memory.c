@@ -6,7 +6,7 @@ TEST(temporary_memory, gives_back_the_memory_of_rows_that_are_gone)
     static const char *const removals[] = {"DELETE FROM s", "DELETE FROM s WHERE a <> ''",
                                            "TRUNCATE s"};
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c,
             "CREATE TEMP TABLE s (id int, a text); CREATE TEMP TABLE kept (id serial PRIMARY KEY, "
             "a text, b bool, n numeric); INSERT INTO kept (a, b, n) SELECT nullif(i % 3, 0), "
@@ -30,7 +30,7 @@ TEST(temporary_memory, gives_back_the_memory_of_rows_that_are_gone)
 TEST(temporary_memory, has_a_limit_for_each_session)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     struct buf text = {0};
     buf_printf(&text, "CREATE TEMP TABLE s (id int");
     for (int i = 0; i < 1000; i++) { /* a null takes space too */

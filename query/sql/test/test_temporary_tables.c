@@ -8,7 +8,7 @@
 static void expect_local(const char *const (*cases)[2], size_t count)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     size_t proposal_count = f.node.proposal_count;
     for (size_t i = 0; i < count; i++) {
         test_context("%s", cases[i][0]);
@@ -155,7 +155,7 @@ TEST(temporary_tables, stage_rows_for_every_kind_of_table)
 TEST(temporary_tables, are_copied_in_and_out)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TEMP TABLE s (id int PRIMARY KEY, a text)");
     size_t proposal_count = f.node.proposal_count;
     c->copy_input = bytes_str("1\tx\n2\t\\N\n");
@@ -172,7 +172,7 @@ TEST(temporary_tables, are_copied_in_and_out)
 TEST(temporary_tables, roll_back_if_the_commit_of_other_tables_fails)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id int); CREATE TEMP TABLE s AS SELECT 1 AS id");
     PREPARE(c, "BEGIN; WITH moved AS (DELETE FROM s RETURNING id) INSERT INTO p TABLE moved");
     f.node.failure = ERR_UNAVAILABLE;
@@ -185,7 +185,7 @@ TEST(temporary_tables, draw_from_the_sequence_of_the_table_that_they_are_like)
 {
     struct session_fixture f;
     struct session_client other;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id serial, a text); CREATE TEMP TABLE s (LIKE p INCLUDING ALL)");
     PREPARE(c, "INSERT INTO p (a) VALUES ('x'); INSERT INTO s (a) VALUES ('y')");
     EXPECT_RUN(c, IDS, "2");
@@ -202,7 +202,7 @@ TEST(temporary_tables, draw_from_the_sequence_of_the_table_that_they_are_like)
 TEST(temporary_tables, need_no_right_but_that_to_read_their_sources)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 3);
+    access_fixture_open(&f);
     PREPARE(&f.root, "GRANT SELECT ON t TO ann");
     EXPECT_RUN(&f.ann, "CREATE TEMP TABLE s AS SELECT v FROM t", "SELECT 2");
     EXPECT_RUN(&f.ann,
@@ -223,7 +223,7 @@ TEST(temporary_tables, need_no_right_but_that_to_read_their_sources)
 TEST(temporary_tables, leave_a_database_named_pg_temp_its_tables)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE DATABASE pg_temp");
     PREPARE(c, "CREATE TABLE pg_temp.s (id int); INSERT INTO pg_temp.s VALUES (1)");
     EXPECT_RUN(c, "TABLE pg_temp.public.s", "1");

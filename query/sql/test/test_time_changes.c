@@ -54,7 +54,7 @@ TEST(time_changes, a_hypertable_changes_as_an_ordinary_table_does)
 {
     for (uint64_t seed = 1; seed <= 4; seed++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         struct random r = random_seeded(seed);
         PREPARE(c, "CREATE TABLE o " COLUMNS "; CREATE TABLE h " COLUMNS " WITH (tsdb.hypertable)");
         PREPARE(c, seed % 2 == 0 ? "ALTER TABLE h SET (tsdb.segmentby = 'k')" : "");

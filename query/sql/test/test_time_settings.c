@@ -30,7 +30,8 @@ TEST(time_settings, styles_of_the_startup_message_apply_to_copy)
     REQUIRE(c.session != NULL);
     EXPECT_CONTAINS((const char *)c.parameters.data, "DateStyle=ISO, DMY\n");
     c.copy_input = bytes_str("01/07/2024 10:00\t1\n");
-    EXPECT_RUN(&c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)", "CREATE TABLE");
+    EXPECT_RUN(&c, "CREATE TABLE t (ts timestamptz PRIMARY KEY, v int)",
+               "NOTICE 00000\nCREATE TABLE");
     EXPECT_RUN(&c, "COPY t FROM STDIN", "COPY 1");
     EXPECT_RUN(&c, "SELECT ts, ts - '2024-07-01' FROM t", "2024-07-01 10:00:00+00|PT10H");
     session_disconnect(&c);

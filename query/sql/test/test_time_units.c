@@ -19,17 +19,6 @@
 
 static const uint64_t march_ms = UINT64_C(1709251200000); /* 2024-03-01 */
 
-TEST(time_units, such_a_time_needs_cluster_version_4)
-{
-    struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
-    PREPARE(c, HISTORY "CREATE TABLE h (t timestamp) WITH (tsdb.hypertable)");
-    EXPECT_RUN(c, CONVERT, "ERROR 0A000");
-    EXPECT_CONTAINS(c->message, "needs cluster version 4");
-    EXPECT_RUN(c, "ALTER TABLE h ALTER t TYPE date", "ERROR 0A000");
-    session_fixture_close(&f);
-}
-
 TEST(time_units, the_tables_of_zabbix_and_thingsboard_get_their_sources_as_tags)
 {
     static const char *const cases[][2] = {
@@ -46,7 +35,7 @@ TEST(time_units, the_tables_of_zabbix_and_thingsboard_get_their_sources_as_tags)
          "3"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, HISTORY "INSERT INTO history VALUES (1, 100, 0.5, 5); CREATE TABLE ts_kv (entity_id "
                        "uuid, key int, ts bigint, v int, PRIMARY KEY (entity_id, key, ts))");
     EXPECT_CASES(c, cases);
@@ -63,7 +52,7 @@ TEST(time_units, the_ends_of_each_type_are_stored_changed_and_deleted)
                                           {"date", "-infinity", "infinity"}};
     for (size_t i = 0; i < 2 * SQL_COUNT(ends); i++) {
         struct transfer_fixture f;
-        struct session_client *c = transfer_fixture_open(&f, 4);
+        struct session_client *c = transfer_fixture_open(&f);
         const char *const *end = ends[i / 2];
         char text[400];
         test_context("%s %zu", end[0], i % 2);
@@ -112,7 +101,7 @@ TEST(time_units, conditions_and_buckets_are_pushed_down_and_change_no_result)
          "By time"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE("n", "int2", "") TABLE("e", "date", "") "SET TIME ZONE -11");
     PREPARE(c, "INSERT INTO n SELECT i * 7, i % 2, i FROM generate_series(-30, 30) i; INSERT INTO "
                "e SELECT date '2024-01-02' + i, i % 2, i FROM generate_series(-40, 40) i");
@@ -162,7 +151,7 @@ TEST(time_units, an_age_needs_a_unit_which_stays_while_rows_expire)
         {"SELECT t FROM h", "2024-01-02 00:00:00+00"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE("h", "int", "") "INSERT INTO h VALUES (1704153600, 1, 1)");
     EXPECT_CASES(c, cases);
     transfer_fixture_close(&f);
@@ -171,7 +160,7 @@ TEST(time_units, an_age_needs_a_unit_which_stays_while_rows_expire)
 TEST(time_units, a_row_expires_when_all_of_its_unit_is_too_old)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE("s", "int", ", time_unit = s, retentions = '1d'") TABLE(
                    "n", "int8", ", time_unit = ns") TABLE("e", "date", "") TABLE("u", "int", ""));
     PREPARE(c, "SELECT add_retention_policy('n', 86400e9), add_retention_policy('e', '1 day');"
@@ -198,7 +187,7 @@ static struct tsdb_tier_due due_in_march(struct transfer_fixture *f)
 TEST(time_units, rows_become_cold_only_by_a_declared_unit)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     char reason[400];
     PREPARE(c, "SET CLUSTER SETTING ts.tier.cold_after = '7d'");
     PREPARE(c, TABLE("h", "int", "") "INSERT INTO h VALUES (1709251100, 1, 1)");
@@ -229,7 +218,7 @@ TEST(time_units, drop_chunks_takes_numbers_and_with_a_unit_times)
         {"SELECT drop_chunks('e', interval '2 days'); SELECT min(t) FROM e", NOTICE "2023-12-31"},
     };
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE("h", "int2", "") TABLE(
                    "e", "date",
                    "") "INSERT INTO h SELECT "
@@ -241,7 +230,7 @@ TEST(time_units, drop_chunks_takes_numbers_and_with_a_unit_times)
 TEST(time_units, an_export_and_the_change_stream_show_the_time_in_its_type)
 {
     struct transfer_fixture f;
-    struct session_client *c = transfer_fixture_open(&f, 4);
+    struct session_client *c = transfer_fixture_open(&f);
     PREPARE(c, TABLE("h", "int", ", time_unit = s, retentions = '100y'") TABLE("e", "date", ""));
     PREPARE(c, "ALTER SYSTEM SET wal_level = 'logical'");
     PREPARE(c, "SELECT pg_create_logical_replication_slot('s', 'json')");

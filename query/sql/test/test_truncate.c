@@ -5,7 +5,7 @@
 TEST(truncate, a_parent_goes_only_with_its_children)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE p (id int PRIMARY KEY, up int REFERENCES p);"
                "CREATE TABLE t (ts timestamptz, p int REFERENCES p, PRIMARY KEY (ts, p));"
                "INSERT INTO p VALUES (1, 1); INSERT INTO t VALUES (now(), 1)");
@@ -29,7 +29,7 @@ TEST(truncate, restarts_the_sequences_of_its_tables_only_on_request)
          "TRUNCATE TABLE\nINSERT 0 1\n1|7"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE t (a serial, b int GENERATED ALWAYS AS IDENTITY (START 7));"
                "INSERT INTO t DEFAULT VALUES");
     EXPECT_CASES(c, cases);

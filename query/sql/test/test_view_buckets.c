@@ -24,7 +24,7 @@ TEST(view_buckets, expire_as_a_whole_and_stay_away_when_the_retention_grows)
     for (size_t i = 0; i < 2 * SQL_COUNT(cases); i++) {
         struct session_fixture f;
         test_context("%s", cases[i / 2][0]);
-        struct session_client *c = views_fixture_open(&f, 3, REPLACING_TABLE, cases[i / 2][0]);
+        struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, cases[i / 2][0]);
         PREPARE(c, i % 2 == 0 ? "ALTER TABLE r SET RETENTIONS 3d" : "SELECT");
         PREPARE(c, "ALTER MATERIALIZED VIEW x SET RETENTIONS 110d"); /* 14 September, 03:04 */
         lead_and_expire(&f.node);
@@ -40,7 +40,7 @@ TEST(view_buckets, a_stacked_view_keeps_all_days_of_an_expired_month)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 3, HYPERTABLE, MONTHS STACKED("years", "'1 year', b", "months"));
+        views_fixture_open(&f, HYPERTABLE, MONTHS STACKED("years", "'1 year', b", "months"));
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "SELECT n FROM years", "736");
@@ -58,7 +58,7 @@ TEST(view_buckets, stay_away_when_the_retention_shrinks_and_grows_in_turn)
         {"50d", "2023-12-01 00:00:00+00|124"},  {"0", "2023-12-01 00:00:00+00|124"},
     };
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, MONTHS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, MONTHS);
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         char text[80];
         (void)snprintf(text, sizeof text, "ALTER MATERIALIZED VIEW months SET RETENTIONS %s",
@@ -74,7 +74,7 @@ TEST(view_buckets, a_view_that_is_stacked_later_equals_its_query)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 3, HYPERTABLE, MONTHS STACKED("early", "'1 year', b", "months"));
+        views_fixture_open(&f, HYPERTABLE, MONTHS STACKED("early", "'1 year', b", "months"));
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
     lead_and_expire(&f.node);
     PREPARE(c, STACKED("late", "'1 year', b", "months"));
@@ -90,7 +90,7 @@ TEST(view_buckets, an_import_does_not_show_the_rest_of_an_expired_bucket)
 {
     for (int stacks = 0; stacks < 2; stacks++) {
         struct transfer_fixture f;
-        struct session_client *c = transfer_fixture_open(&f, 3);
+        struct session_client *c = transfer_fixture_open(&f);
         PREPARE(c, HYPERTABLE "; " HALF_YEAR);
         PREPARE(c, stacks ? MONTHS STACKED("years", "'1 year', b", "months") : MONTHS);
         PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
@@ -111,8 +111,8 @@ TEST(view_buckets, an_import_does_not_show_the_rest_of_an_expired_bucket)
 TEST(view_buckets, a_cut_bucket_that_has_not_ended_returns_with_a_warning)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(
-        &f, 3, HYPERTABLE, VIEW_OF("x", "'1 year', ts, timestamptz '2000-07-01Z'"));
+    struct session_client *c =
+        views_fixture_open(&f, HYPERTABLE, VIEW_OF("x", "'1 year', ts, timestamptz '2000-07-01Z'"));
     PREPARE(c, "ALTER MATERIALIZED VIEW x SET RETENTIONS 110d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "TABLE x", "");
@@ -126,7 +126,7 @@ TEST(view_buckets, a_cut_bucket_that_has_not_ended_returns_with_a_warning)
 TEST(view_buckets, an_export_leaves_out_the_rest_of_an_expired_bucket)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, MONTHS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, MONTHS);
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-12-01Z')");
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
     lead_and_expire(&f.node);
@@ -140,7 +140,7 @@ TEST(view_buckets, that_have_all_expired_stay_away_after_an_export)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 3, HYPERTABLE, "DELETE FROM r WHERE ts >= '2023-09-01Z'; " MONTHS);
+        views_fixture_open(&f, HYPERTABLE, "DELETE FROM r WHERE ts >= '2023-09-01Z'; " MONTHS);
     EXPECT_RUN(c, "SELECT count(*) FROM months", "2");
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 110d");
     lead_and_expire(&f.node);
@@ -169,7 +169,7 @@ TEST(view_buckets, are_dropped_and_frozen_as_a_whole)
     };
     struct session_fixture f;
     struct session_client *c = views_fixture_open(
-        &f, 3, HYPERTABLE, MONTHS "; " VIEW_OF("local", "'1 day', ts, 'America/Toronto'"));
+        &f, HYPERTABLE, MONTHS "; " VIEW_OF("local", "'1 day', ts, 'America/Toronto'"));
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
 }
@@ -178,9 +178,8 @@ TEST(view_buckets, drop_chunks_spares_a_month_that_is_frozen_only_in_part)
 {
     for (int stacks = 0; stacks < 2; stacks++) {
         struct session_fixture f;
-        struct session_client *c =
-            views_fixture_open(&f, 3, REPLACING_TABLE,
-                               stacks ? MONTHS STACKED("x", "'1 month', b", "months") : MONTHS);
+        struct session_client *c = views_fixture_open(
+            &f, REPLACING_TABLE, stacks ? MONTHS STACKED("x", "'1 month', b", "months") : MONTHS);
         PREPARE(c, "ALTER TABLE r SET RETENTIONS 20d");
         lead_and_expire(&f.node);
         PREPARE(c, "SELECT drop_chunks('months', 'infinity')");
@@ -192,12 +191,12 @@ TEST(view_buckets, drop_chunks_spares_a_month_that_is_frozen_only_in_part)
 TEST(view_buckets, are_recomputed_as_a_whole)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, MONTHS);
+    struct session_client *c = views_fixture_open(&f, HYPERTABLE, MONTHS);
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-11-01Z')");
     PREPARE(c, "INSERT INTO r VALUES ('2023-08-31Z', 7, 'a')");
     EXPECT_RUN(
         c, "REFRESH MATERIALIZED VIEW months RECOMPUTE FROZEN FROM '2023-08-02' TO '2023-09-20'",
-        "WARNING 01000\nREFRESH MATERIALIZED VIEW");
+        "ERROR 22023");
     PREPARE(c,
             "REFRESH MATERIALIZED VIEW months RECOMPUTE FROZEN FROM '2023-07-20' TO '2023-09-20'");
     lead(&f.node);
@@ -214,7 +213,7 @@ TEST(view_buckets, wider_ones_are_advised_only_if_the_view_would_store_less)
     };
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
-        struct session_client *c = views_fixture_open(&f, 3, REPLACING_TABLE, cases[i][0]);
+        struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, cases[i][0]);
         PREPARE(c, "INSERT INTO r SELECT ts, v, i::text FROM r, generate_series(1, 14) i");
         lead(&f.node);
         PREPARE(c, "CHECKPOINT");

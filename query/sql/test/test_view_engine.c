@@ -18,7 +18,7 @@
 
 static struct session_client *open_ticks(struct session_fixture *f)
 {
-    struct session_client *c = tables_fixture_open_at(f, 4);
+    struct session_client *c = session_fixture_open(f);
     PREPARE(c, TICKS);
     return c;
 }
@@ -300,7 +300,7 @@ TEST(view_engine, a_row_that_fails_keeps_only_its_series_dirty_and_refresh_names
 TEST(view_engine, refresh_names_a_series_only_to_a_reader_of_the_table)
 {
     struct access_fixture f;
-    access_fixture_open_at(&f, 4);
+    access_fixture_open(&f);
     PREPARE(&f.root,
             "CREATE MATERIALIZED VIEW q AS SELECT " HOUR ", sum(1 / (v - 20)) FROM t GROUP BY 1");
     PREPARE(&f.root, "GRANT ALL ON q TO ann");
@@ -362,27 +362,21 @@ static bool discard_stuck(struct session_fixture *f, enum err_code expected)
 
 TEST(view_engine, r18_discarded_buckets_stay_dirty_and_frozen_ones_stay)
 {
-    for (uint32_t version = 4; version <= 5; version++) {
-        struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, version);
-        PREPARE(c, TICKS);
-        PREPARE(c, "CREATE MATERIALIZED VIEW v AS " QUOTIENTS "; CREATE TABLE was AS TABLE v");
-        lead(&f.node);
-        PREPARE(c, "SELECT drop_chunks('t', timestamptz '2023-12-29Z')");
-        PREPARE(c, ZERO_DIVISORS "; UPDATE t SET price = 1 WHERE ts >= '2023-12-30Z'");
-        EXPECT(!discard_stuck(&f, version == 5 ? ERR_OK : ERR_INVALID)); /* s1 awaits its refresh */
-        lead(&f.node);
-        EXPECT(discard_stuck(&f, version == 5 ? ERR_OK : ERR_INVALID));
-        if (version == 4) {
-            EXPECT_RUN(c, "VACUUM (ERASE) t", "ERROR 55000");
-            EXPECT_CONTAINS(c->message, "materialized view d.v: series (k=s0)");
-        }
-        PREPARE(c, "DELETE FROM t WHERE size = -1");
-        expect_same(c, "TABLE v", "TABLE was");
-        lead(&f.node);
-        expect_same(c, "TABLE v", "TABLE was");
-        session_fixture_close(&f);
-    }
+    struct session_fixture f;
+    struct session_client *c = session_fixture_open(&f);
+    PREPARE(c, TICKS);
+    PREPARE(c, "CREATE MATERIALIZED VIEW v AS " QUOTIENTS "; CREATE TABLE was AS TABLE v");
+    lead(&f.node);
+    PREPARE(c, "SELECT drop_chunks('t', timestamptz '2023-12-29Z')");
+    PREPARE(c, ZERO_DIVISORS "; UPDATE t SET price = 1 WHERE ts >= '2023-12-30Z'");
+    EXPECT(!discard_stuck(&f, ERR_OK)); /* s1 awaits its refresh */
+    lead(&f.node);
+    EXPECT(discard_stuck(&f, ERR_OK));
+    PREPARE(c, "DELETE FROM t WHERE size = -1");
+    expect_same(c, "TABLE v", "TABLE was");
+    lead(&f.node);
+    expect_same(c, "TABLE v", "TABLE was");
+    session_fixture_close(&f);
 }
 
 TEST(view_engine, a_sum_that_overflows_holds_up_no_expiry_and_no_other_column)
@@ -435,7 +429,7 @@ TEST(view_engine, the_time_may_be_an_integer_or_a_date)
     };
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open_at(&f, 4);
+        struct session_client *c = session_fixture_open(&f);
         char query[128];
         (void)snprintf(query, sizeof query, "SELECT %s b, sum(v) FROM n GROUP BY 1", cases[i][2]);
         run_text(c,
@@ -457,7 +451,7 @@ TEST(view_engine, the_time_may_be_an_integer_or_a_date)
 TEST(view_engine, the_policies_of_an_integer_time_count_its_unit)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(
         c,
         "CREATE TABLE n (at int8 NOT NULL) WITH (tsdb.hypertable, tsdb.partition_column = 'at'); "
@@ -496,22 +490,12 @@ TEST(view_engine, a_query_is_refused_with_the_reason)
     }
     EXPECT_RUN(c, "SELECT candlestick(now(), 2, 1, 3, 2, 1)", "ERROR 22023");
     session_fixture_close(&f);
-    c = tables_fixture_open_at(&f, 3);
-    PREPARE(c, TICKS);
-    EXPECT_RUN(c, "CREATE MATERIALIZED VIEW x AS SELECT stddev(bid) FROM t GROUP BY " HOUR,
-               "ERROR 0A000");
-    EXPECT_RUN(c,
-               "CREATE MATERIALIZED VIEW x WITH (computed_by = 'sql') AS SELECT count(*) FROM t "
-               "GROUP BY " HOUR,
-               "ERROR 0A000");
-    EXPECT_RUN(c, "CREATE VIEW x AS SELECT stats_agg(bid) FROM t", "ERROR 0A000");
-    session_fixture_close(&f);
 }
 
 TEST(view_engine, the_creation_warns_if_the_view_will_be_larger_than_its_table)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, REPLACING_TABLE "; INSERT INTO r SELECT timestamptz '2023-12-01Z' + i / 20 * "
                                "interval '1 hour', i, i % 20 FROM generate_series(0, 10999) i");
     EXPECT_RUN(
@@ -530,7 +514,7 @@ TEST(view_engine, gauges_and_states_follow_the_rows_through_stacked_views)
         "SELECT time_bucket('1 day', ts), k, gauge_agg(ts, bid), state_agg(ts, venue) s, "
         "duration_in(state_agg(ts, size), 1) FROM t GROUP BY 1, 2";
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 5);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, TICKS);
     PREPARE(c, "CREATE MATERIALIZED VIEW v AS SELECT " HOUR
                " b, k, gauge_agg(ts, bid) g, state_agg(ts, venue) s, state_agg(ts, size) n FROM t "

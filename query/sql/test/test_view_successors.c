@@ -15,7 +15,7 @@
 /* The rows before December 4 have expired. */
 static struct session_client *open_expired(struct session_fixture *f, const char *table)
 {
-    struct session_client *c = views_fixture_open(f, 4, table, STACK);
+    struct session_client *c = views_fixture_open(f, table, STACK);
     PREPARE(c, "ALTER TABLE r SET RETENTIONS 29d");
     lead_and_expire(&f->node);
     EXPECT_RUN(c, TOTALS, FROZEN_TOTALS);
@@ -63,7 +63,7 @@ TEST(view_successors, r13_series_that_lose_their_tag_share_their_frozen_buckets)
 {
     struct session_fixture f;
     struct session_client *c = views_fixture_open(
-        &f, 4, HYPERTABLE,
+        &f, HYPERTABLE,
         "ALTER TABLE r ADD g int NOT NULL DEFAULT 1; ALTER TABLE r SET (tsdb.segmentby = 'k, g'); "
         "INSERT INTO r SELECT ts - interval '2 days', 2, k, 2 FROM r; " STACK);
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2023-12-01Z')");
@@ -92,7 +92,7 @@ TEST(view_successors, r13_a_conversion_cannot_make_a_tag_of_a_view_a_column)
 {
     struct session_fixture f;
     struct session_client *c =
-        views_fixture_open(&f, 4, REPLACING_TABLE,
+        views_fixture_open(&f, REPLACING_TABLE,
                            "ALTER TABLE r ADD TAG site text; CREATE MATERIALIZED VIEW sites AS "
                            "SELECT time_bucket('1 day', ts), site, sum(v) FROM r GROUP BY 1, 2");
     EXPECT_CONTAINS(
@@ -105,7 +105,7 @@ TEST(view_successors, r13_a_conversion_cannot_make_a_tag_of_a_view_a_column)
 TEST(view_successors, r13_deleted_and_expired_buckets_stay_away)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE, MONTHS);
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, MONTHS);
     PREPARE(c, "ALTER MATERIALIZED VIEW months SET RETENTIONS 80d");
     lead_and_expire(&f.node);
     EXPECT_RUN(c, "SELECT b::date, n FROM months ORDER BY 1", "2023-11-01|120\n2023-12-01|124");
@@ -124,7 +124,7 @@ TEST(view_successors, r13_deleted_and_expired_buckets_stay_away)
 TEST(view_successors, a_series_without_rows_gets_the_default_of_a_new_tag)
 {
     struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 4, REPLACING_TABLE, DAYS);
+    struct session_client *c = views_fixture_open(&f, REPLACING_TABLE, DAYS);
     PREPARE(c, "SELECT drop_chunks('r', timestamptz '2024-01-01Z')");
     PREPARE(c, "ALTER TABLE r ADD TAG site text NOT NULL DEFAULT 'north'");
     PREPARE(c, "INSERT INTO r (ts, v, k) VALUES ('2024-01-01 12:00Z', 1, 'a')");
@@ -172,14 +172,5 @@ TEST(view_successors, r13_only_frozen_buckets_must_be_as_in_the_snapshot)
     PREPARE(c, "BEGIN; SELECT count(*) FROM r");
     EXPECT_OK(ask_view(&f.node.store, "days", ROLLUP_DELETE, 0, INT64_MAX));
     EXPECT_RUN(c, "ALTER TABLE r ADD w int DEFAULT 1", "ERROR 40001");
-    session_fixture_close(&f);
-}
-
-TEST(view_successors, a_rewrite_needs_cluster_version_4)
-{
-    struct session_fixture f;
-    struct session_client *c = views_fixture_open(&f, 3, HYPERTABLE, DAYS);
-    EXPECT_RUN(c, "ALTER TABLE r ADD u int DEFAULT 1", "ERROR 2BP01");
-    EXPECT_CONTAINS(c->hint, "cluster version 4");
     session_fixture_close(&f);
 }

@@ -6,13 +6,6 @@
     "CREATE TABLE t (id int PRIMARY KEY, a text); INSERT INTO t VALUES (1, 'x'), (2, 'y'); "       \
     "CREATE TABLE u (id int, b int); INSERT INTO u VALUES (1, 10)"
 
-TEST(views, need_cluster_version_3)
-{
-    struct session_fixture f;
-    EXPECT_RUN(session_fixture_open(&f), "CREATE VIEW v AS SELECT 1", "ERROR 55000");
-    session_fixture_close(&f);
-}
-
 TEST(views, keep_their_meaning_when_tables_change)
 {
     static const char *const changes[] = {
@@ -27,7 +20,7 @@ TEST(views, keep_their_meaning_when_tables_change)
         "SET TIME ZONE 'Asia/Tokyo'; CREATE DATABASE other; USE other",
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, TABLES
             "; CREATE SEQUENCE n; INSERT INTO m (time, host, rack, i) VALUES (0, 'h', 1, 5)");
     PREPARE(c, "CREATE VIEW v AS SELECT * FROM t NATURAL JOIN u WHERE b > 0; "
@@ -52,7 +45,7 @@ TEST(views, keep_their_meaning_when_tables_change)
 TEST(views, a_prepared_statement_follows_a_replaced_view)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE VIEW v AS SELECT 1 n; CREATE VIEW w AS TABLE v; PREPARE p AS TABLE w");
     EXPECT_RUN(c, "EXECUTE p", "1");
     struct session_client other;
@@ -78,7 +71,7 @@ TEST(views, a_change_that_has_waited_for_a_new_view_sees_it)
     };
     for (size_t i = 0; i < SQL_COUNT(cases); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         struct session_client other;
         session_connect(&other, &f.node);
         PREPARE(c, TABLES);
@@ -95,7 +88,7 @@ TEST(views, a_change_that_has_waited_for_a_new_view_sees_it)
 TEST(views, conditions_reach_the_scan_as_through_a_subquery)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE VIEW v AS SELECT time, host, i FROM m WHERE rack IN (1, 2)");
     const char *plan = session_run(c, "EXPLAIN SELECT i FROM v WHERE host = 'a' AND time > now()");
     EXPECT(strstr(plan, "host = 'a'") != NULL);
@@ -106,7 +99,7 @@ TEST(views, conditions_reach_the_scan_as_through_a_subquery)
 TEST(views, nest_only_to_a_limit)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     char text[100];
     PREPARE(c, "CREATE VIEW v0 AS SELECT 1 n; CREATE VIEW w0 AS TABLE v0");
     for (int i = 1; i <= 32; i++) {
@@ -128,7 +121,6 @@ TEST(views, a_grant_gives_the_rows_of_the_view_and_nothing_else)
 {
     struct access_fixture f;
     access_fixture_open(&f);
-    REQUIRE_OK(raise_cluster_version(&f.node.store, 3));
     PREPARE(&f.root, "CREATE VIEW inside AS SELECT k, v FROM t WHERE v > 10; "
                      "CREATE VIEW v AS SELECT k FROM inside; GRANT ALL ON v, u TO ann; "
                      "CREATE VIEW both_of AS SELECT t.v FROM t, u WHERE u.k = 'a'; "

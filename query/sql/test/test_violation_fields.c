@@ -36,7 +36,7 @@ TEST(violation_fields, every_kind_of_table_names_its_table_column_and_constraint
     };
     for (size_t i = 0; i < SQL_COUNT(kinds); i++) {
         struct session_fixture f;
-        struct session_client *c = tables_fixture_open(&f);
+        struct session_client *c = session_fixture_open(&f);
         char text[256];
         (void)snprintf(text, sizeof text,
                        "CREATE TABLE t (ts timestamptz NOT NULL, v int NOT NULL CHECK (v > 0), p "
@@ -61,7 +61,7 @@ TEST(violation_fields, a_duplicate_names_its_key_in_full)
         {"INSERT INTO m (time, rack) VALUES (1, 1)", "23502 public|m|host|"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE TABLE o (id int CONSTRAINT " LONG_NAME
                " UNIQUE, v int); INSERT INTO o VALUES (1, 1), (2, 1)");
     PREPARE(c, "CREATE TABLE h (ts timestamptz PRIMARY KEY) WITH (tsdb.hypertable, "

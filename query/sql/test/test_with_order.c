@@ -20,7 +20,7 @@ TEST(with_order, a_part_of_a_recursive_clause_reads_later_parts)
         {"WITH RECURSIVE a AS (TABLE b), b AS (TABLE a) TABLE a", "ERROR 42P01"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open_at(&f, 4);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "SELECT generate_series(1, 4) id INTO meters; SELECT 1 id INTO stale");
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -30,7 +30,7 @@ TEST(with_order, a_part_of_a_recursive_clause_reads_later_parts)
 TEST(with_order, a_stored_view_keeps_its_order)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     PREPARE(c, "CREATE VIEW v AS WITH b AS (SELECT 1 k) SELECT k FROM (WITH RECURSIVE a AS (TABLE "
                "b), z AS (SELECT 2 other) TABLE a) s");
     char *name = strstr(stored_table(&f, "v")->declared.query, "z AS");

@@ -20,7 +20,7 @@ TEST(with_statement, parts_change_neighbours_in_a_hypertable)
          "UPDATE 1\n1a0 1a8 1b2 2a3"},
     };
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, HYPERTABLE);
     EXPECT_CASES(c, cases);
     session_fixture_close(&f);
@@ -31,7 +31,7 @@ TEST(with_statement, parts_change_neighbours_in_a_hypertable)
 TEST(with_statement, explain_changes_rows_only_with_analyze)
 {
     struct session_fixture f;
-    struct session_client *c = tables_fixture_open(&f);
+    struct session_client *c = session_fixture_open(&f);
     kinds_create(c, HYPERTABLE);
     EXPECT_CONTAINS(session_run(c, "EXPLAIN " DELETION "INSERT INTO u TABLE d"), "With Scan d");
     EXPECT_CONTAINS(session_run(c, "EXPLAIN WITH x AS (TABLE t) INSERT INTO u SELECT v FROM x"),
@@ -59,7 +59,6 @@ TEST(with_statement, each_part_needs_its_own_rights)
     };
     struct access_fixture f;
     access_fixture_open(&f);
-    EXPECT_OK(raise_cluster_version(&f.node.store, 3));
     PREPARE(&f.root, "DROP TABLE t, u");
     kinds_create(&f.root, REPLACING);
     PREPARE(&f.root,

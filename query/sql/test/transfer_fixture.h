@@ -14,10 +14,10 @@ struct transfer_fixture {
     struct scratch_dir dir;
 };
 
-static struct session_client *transfer_fixture_open(struct transfer_fixture *f, uint32_t version)
+static struct session_client *transfer_fixture_open(struct transfer_fixture *f)
 {
     scratch_dir_init(&f->dir);
-    session_node_open_at(&f->session.node, version);
+    session_node_open(&f->session.node);
     f->session.node.external_dir = f->dir.root;
     session_connect(&f->session.client, &f->session.node);
     return &f->session.client;

@@ -55,9 +55,9 @@ UNUSED_OK static void lead_and_expire(struct session_node *n)
     expire(&n->store, (uint64_t)n->now_ns / 1000000);
 }
 
-UNUSED_OK static struct session_client *views_fixture_open(struct session_fixture *f,
-                                                           uint32_t cluster_version,
-                                                           const char *table, const char *views)
+UNUSED_OK static struct session_client *views_fixture_open_at(struct session_fixture *f,
+                                                              uint32_t cluster_version,
+                                                              const char *table, const char *views)
 {
     session_node_open_at(&f->node, cluster_version);
     session_connect(&f->client, &f->node);
@@ -66,6 +66,12 @@ UNUSED_OK static struct session_client *views_fixture_open(struct session_fixtur
     PREPARE(&f->client, views);
     lead(&f->node);
     return &f->client;
+}
+
+UNUSED_OK static struct session_client *views_fixture_open(struct session_fixture *f,
+                                                           const char *table, const char *views)
+{
+    return views_fixture_open_at(f, CLUSTER_VERSION_MAX, table, views);
 }
 
 #endif

@@ -6,7 +6,6 @@
  * The commit is refused unless each closure has been in force without interruption. So no row can
  * arrive between the validation of a constraint and its commit. */
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "sql/session/sql_trial.h"
 #include "sql/sql.h"
 #include "sql/transaction/transaction_state.h"
@@ -399,8 +398,7 @@ bool sql_transaction_await_refused(struct sql_transaction *t, struct sql_context
     if (catalog == NULL) {
         return false;
     }
-    if (t->definitions.steps.size == 0 && t->now.deferred_count == 0 &&
-        catalog_cluster_version(catalog) >= CLUSTER_VERSION_3) {
+    if (t->definitions.steps.size == 0 && t->now.deferred_count == 0) {
         report_altered(t, c, catalog);
     }
     bool is_open = is_full && !t->conflicted && await_closed(t, c, catalog);

@@ -1,12 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Turns a transaction into log commands: one for all its rows, and one for each deferred
- * definition. Cluster version 1 has no TRANSACTION command, so there the rows must fit in one WRITE
- * or one DELETE, and conflicts are not detected.
+ * definition.
  *
  * The state machine refuses a transaction whose snapshot is older than the last checkpoint. The
  * commit then looks for conflicts itself, and proposes the steps again with a new snapshot
  * (conflicts.h). It does the same if a reservation on a key is contested (key_checks.h). */
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_catalog.h"
 #include "sql/constraints/key_checks.h"
 #include "sql/core/client_behaviour.h"
@@ -15,7 +13,6 @@
 #include "tsdb/catalog/catalog_lists.h"
 #include "tsdb/kept/kept_list.h"
 #include "tsdb/transaction/conflicts.h"
-#include "tsdb/transaction/single_command.h"
 #include "tsdb/transaction/transaction_apply.h"
 
 enum {
@@ -89,37 +86,6 @@ void sql_transaction_take_losses(struct sql_transaction *t, struct write_losses 
     t->losses = (struct write_losses){0};
 }
 
-static bool refuse_version_1(struct sql_context *c)
-{
-    struct err e;
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "this transaction");
-    sql_fail_with(c, &e);
-    sql_hint(c,
-             "Until then a transaction can insert up to %d MiB into one table, or delete a time "
-             "range of one whole table.",
-             LIMIT_MESSAGE_SIZE_MAX / LIMIT_MIB);
-    return false;
-}
-
-static bool propose_version_1(struct sql_transaction *t, struct sql_context *c)
-{
-    struct catalog *catalog = t->backend->catalog(t->backend->self);
-    enum command_kind kind = COMMAND_TRANSACTION;
-    struct buf single = {0};
-    struct err e;
-    enum err_code code = single_command_make(catalog, buf_bytes(&t->steps), &kind, &single, &e);
-    catalog_unref(catalog);
-    bool ok = code != ERR_UNSUPPORTED || refuse_version_1(c);
-    if (ok) {
-        if (code == ERR_OK) {
-            code = propose(t, kind, buf_bytes(&single), &e);
-        }
-        ok = code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
-    }
-    buf_deinit(&single);
-    return ok;
-}
-
 bool sql_transaction_fail_conflict(struct sql_transaction *t, struct sql_context *c,
                                    const struct err *e)
 {
@@ -168,12 +134,11 @@ static bool renew_snapshot(struct sql_transaction *t, struct sql_context *c, boo
     return ok;
 }
 
-/* Whether deferred DDL follows the transaction's rows, and the cluster version can record that in
- * the log. A restore to the transaction's id then continues up to the entry from propose_end(). */
+/* Whether deferred DDL follows the transaction's rows. A restore to the transaction's id then
+ * continues up to the entry from propose_end(). */
 static bool continues(const struct sql_transaction *t)
 {
-    return t->now.deferred_count > 0 && t->now.rows_first &&
-           catalog_cluster_version(t->deferred.items[0].catalog) >= CLUSTER_VERSION_3;
+    return t->now.deferred_count > 0 && t->now.rows_first;
 }
 
 /* Logs the end marker of a commit that spans several entries. The changes are committed whether or
@@ -187,14 +152,6 @@ static void propose_end(struct sql_transaction *t)
     buf_deinit(&body);
 }
 
-static uint32_t cluster_version_of(const struct sql_transaction *t)
-{
-    struct catalog *catalog = t->backend->catalog(t->backend->self);
-    uint32_t version = catalog_cluster_version(catalog);
-    catalog_unref(catalog);
-    return version;
-}
-
 static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e)
 {
     size_t size = t->steps.size;
@@ -202,8 +159,8 @@ static enum err_code propose_with_stamp(struct sql_transaction *t, struct err *e
         .id = t->id,
         .snapshot = has_read(t) && !sql_transaction_only_appends(t) ? t->reads.floor : 0,
         .continues = continues(t),
-        .is_wide = t->now.is_wide && cluster_version_of(t) >= CLUSTER_VERSION_5,
-        .is_later_batch = t->now.is_later_batch && cluster_version_of(t) >= CLUSTER_VERSION_5};
+        .is_wide = t->now.is_wide,
+        .is_later_batch = t->now.is_later_batch};
     struct tsdb_result result = {0};
     struct buf joined = {0};
     sql_transaction_put_counters(t, &t->steps);
@@ -232,10 +189,8 @@ static bool propose_checked(struct sql_transaction *t, struct sql_context *c)
 {
     struct err e;
     enum err_code code = ERR_STATE;
-    /* Before cluster version 6, applying a delete does not look for changed tags. */
-    bool checks_tags = t->now.deletes_by_tag && cluster_version_of(t) < CLUSTER_VERSION_6;
     for (unsigned attempt = 0; attempt < ATTEMPTS_MAX && code == ERR_STATE; attempt++) {
-        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE || checks_tags) &&
+        if ((attempt > 0 || t->steps.size > PRECHECKED_SIZE) &&
             !renew_snapshot(t, c, attempt > 0)) {
             return false;
         }
@@ -258,11 +213,6 @@ static bool propose_unchecked(struct sql_transaction *t, struct sql_context *c)
     return code == ERR_OK || sql_transaction_fail_commit(t, c, &e);
 }
 
-static bool is_version_1(const struct sql_transaction *t)
-{
-    return cluster_version_of(t) < CLUSTER_VERSION_2;
-}
-
 static bool try_rows(struct sql_transaction *t, struct sql_context *c)
 {
     struct bytes steps = buf_bytes(&t->steps);
@@ -274,7 +224,7 @@ static bool try_rows(struct sql_transaction *t, struct sql_context *c)
     }
     bool needs_stamp = t->id != 0 || t->now.has_changes || sql_transaction_may_conflict(t) ||
                        continues(t) || t->closures.count > 0;
-    if (needs_stamp && !is_version_1(t)) {
+    if (needs_stamp) {
         return has_read(t) ? propose_checked(t, c) : propose_unchecked(t, c);
     }
     sql_transaction_drop_snapshot(t);
@@ -283,9 +233,8 @@ static bool try_rows(struct sql_transaction *t, struct sql_context *c)
         return propose(t, COMMAND_WRITE, first.body, &e) == ERR_OK ||
                sql_transaction_fail_commit(t, c, &e);
     }
-    return is_version_1(t) ? propose_version_1(t, c)
-                           : propose(t, COMMAND_TRANSACTION, steps, &e) == ERR_OK ||
-                                 sql_transaction_fail_commit(t, c, &e);
+    return propose(t, COMMAND_TRANSACTION, steps, &e) == ERR_OK ||
+           sql_transaction_fail_commit(t, c, &e);
 }
 
 static bool creates_materialized_view(struct sql_transaction *t)
@@ -346,9 +295,7 @@ uint64_t sql_transaction_id(struct sql_transaction *t, struct sql_context *c, bo
     struct err e;
     transaction_put_stamp(&body, &(struct stamp){.begins = true});
     enum err_code code =
-        is_version_1(t)
-            ? cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_2, "a transaction id")
-            : sql_transaction_send(t, COMMAND_TRANSACTION, buf_bytes(&body), &result, &e);
+        sql_transaction_send(t, COMMAND_TRANSACTION, buf_bytes(&body), &result, &e);
     buf_deinit(&body);
     if (code == ERR_OK) {
         t->id = result.index;
@@ -374,16 +321,9 @@ static bool propose_definition(struct sql_transaction *t, struct sql_context *c,
 static bool check_rows(struct sql_transaction *t, struct sql_context *c)
 {
     const struct catalog *catalog = t->deferred.items[t->now.deferred_count - 1].catalog;
-    struct buf single = {0};
-    enum command_kind kind = COMMAND_TRANSACTION;
     struct err e;
-    enum err_code code =
-        catalog_cluster_version(catalog) < CLUSTER_VERSION_2
-            ? single_command_make(catalog, buf_bytes(&t->steps), &kind, &single, &e)
-            : transaction_check(catalog, buf_bytes(&t->steps), &e);
-    buf_deinit(&single);
-    return code == ERR_OK ||
-           (code == ERR_UNSUPPORTED ? refuse_version_1(c) : sql_transaction_fail_commit(t, c, &e));
+    return transaction_check(catalog, buf_bytes(&t->steps), &e) == ERR_OK ||
+           sql_transaction_fail_commit(t, c, &e);
 }
 
 /* If part of the commit has taken effect, replaces the error with one that says so. A serialization

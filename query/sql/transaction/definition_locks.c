@@ -2,7 +2,6 @@
 /* Takes the table locks that order inserts and DDL. */
 #include "sql/transaction/definition_locks.h"
 
-#include "proto/cluster_version.h"
 #include "sql/session/sql_session.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/catalog/table_role.h"
@@ -24,8 +23,8 @@ static bool lock_table(struct sql_execution *x, const struct table *table, enum 
     struct sql_context *c = x->context;
     const struct lock lock = {table_relation_id(table), 0, LOCK_SPACE_TABLE, (uint8_t)mode};
     if (table_has_row_ids(table) || table_is_rollup(table) || t->backend->locks == NULL ||
-        catalog_cluster_version(c->catalog) < CLUSTER_VERSION_3 || t->now.deferred_count > 0 ||
-        sql_locks_holds(t->locks, lock) || sql_transaction_has_created(t, lock.key)) {
+        t->now.deferred_count > 0 || sql_locks_holds(t->locks, lock) ||
+        sql_transaction_has_created(t, lock.key)) {
         return !sql_failed(c);
     }
     const struct lock_request request = {&lock, 1, LOCK_WAIT, NULL};

@@ -5,7 +5,7 @@
  * collectors repeat no transaction. An insert therefore locks the table in the mode ACCESS SHARE,
  * which stops only DDL. No result depends on that lock, and taking it pins no snapshot.
  *
- * The functions do nothing for other relations, or below cluster version 3. If the table has changed
+ * The functions do nothing for other relations. If the table has changed
  * since the statement was bound, they ask for a rerun. False: the context has an error. */
 #ifndef TIDEMARK_SQL_TRANSACTION_DEFINITION_LOCKS_H
 #define TIDEMARK_SQL_TRANSACTION_DEFINITION_LOCKS_H

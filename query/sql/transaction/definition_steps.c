@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Records DDL as steps of a transaction (cluster version 3), and computes the catalog that results
+/* Records DDL as steps of a transaction, and computes the catalog that results
  * from them.
  *
  * The underlying catalog changes when the snapshot advances, so the steps are then replayed on it.

@@ -8,13 +8,12 @@
  *   would make earlier steps invalid        as a step of the transaction
  *   any other                               at once, as a transaction of its own
  *
- * DROP DATABASE cannot be a step, and nothing can below cluster version 3. Such a definition is
+ * DROP DATABASE cannot be a step, so it is
  * deferred: the commit proposes it as a command of its own, and all that follow it too. The
  * transaction sees a private catalog meanwhile. */
 #include <stdio.h>
 
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/log/v1/log.fields.h"
 #include "proto/wire_message.h"
 #include "sql/transaction/transaction_state.h"
@@ -268,12 +267,9 @@ static bool is_database_step(const struct sql_transaction *t, const struct sql_d
 static bool can_be_step(struct sql_transaction *t, const struct sql_definition *d)
 {
     enum command_kind kind = d->kind;
-    struct catalog *catalog = t->backend->catalog(t->backend->self);
-    uint32_t version = catalog_cluster_version(catalog);
-    catalog_unref(catalog);
-    return version >= CLUSTER_VERSION_3 && t->now.deferred_count == 0 &&
+    return t->now.deferred_count == 0 &&
            (kind == COMMAND_ALTER_TABLE || kind == COMMAND_DROP_TABLE || kind == COMMAND_ACCESS ||
-            (is_database_step(t, d) && version >= CLUSTER_VERSION_6));
+            is_database_step(t, d));
 }
 
 static bool define_later(struct sql_transaction *t, struct sql_context *c,

@@ -13,7 +13,6 @@
  * gets a new one. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "sql/transaction/transaction_state.h"
 #include "tsdb/transaction/conflicts.h"
 #include "tsdb/transaction/overlay.h"
@@ -150,7 +149,6 @@ bool sql_transaction_may_move(struct sql_transaction *t)
     bool is_first = t->statement != NULL && t->statement->has_new_snapshot &&
                     t->state == SQL_IMPLICIT && t->statement->start.steps_size == 0;
     return !t->reads.is_fixed && t->now.deferred_count == 0 &&
-           catalog_cluster_version(catalog_of(t->reads.snapshot)) >= CLUSTER_VERSION_3 &&
            (is_first || strcmp(sql_transaction_isolation(t), "repeatable read") != 0);
 }
 

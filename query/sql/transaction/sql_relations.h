@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The transaction's interface for statements that create, alter or drop relations (cluster version
- * 3).
+/* The transaction's interface for statements that create, alter or drop relations.
  *
  * A statement reads the catalog of sql_execution_newest_catalog(), builds each new definition with
  * tsdb/catalog/table_edit.h, and installs it with sql_relation_put(). Such a put takes the
@@ -19,10 +18,6 @@
 #include "locks/lock.h"
 #include "sql/session/sql_statement_kind.h"
 #include "tsdb/catalog/counters.h"
-
-/* Fails below cluster version 3. 'what' names the feature in the error message, such as "CREATE
- * INDEX". */
-bool sql_relations_are_available(struct sql_context *c, const char *what);
 
 /* Reserves a table id for a new relation. It is also the relation id, so other definitions can
  * refer to the relation before it is created. */

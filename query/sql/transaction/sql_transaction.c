@@ -3,7 +3,6 @@
  * committing with retries, and rolling back. */
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/row_change.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
@@ -414,7 +413,7 @@ bool sql_transaction_change_rows(struct sql_transaction *t, struct sql_context *
                    &(struct row_change){bytes_str(table->database), bytes_str(table->name),
                                         row_count, buf_bytes(old_rows), buf_bytes(new_rows),
                                         table_has_counted_time(table) ? 0 : table->precision});
-    if (t->statement->moves_rows && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+    if (t->statement->moves_rows) {
         row_change_mark_move(&body);
     }
     add_undo(t, row_count, old_rows->size);

@@ -13,7 +13,6 @@
 #include "base/text/ascii.h"
 #include "csv/csv_decoder.h"
 #include "csv/value_text.h"
-#include "proto/cluster_version.h"
 #include "proto/table_steps.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/sql_row_writer.h"
@@ -240,8 +239,7 @@ static bool bind_targets(struct import_file *f, struct sql_list columns, struct 
 static void announce(const struct importer *im, const struct table *t)
 {
     struct sql_execution *x = im->x;
-    if (im->creates || table_is_temporary(t) || series_set_total(t->series) == 0 ||
-        catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_6) {
+    if (im->creates || table_is_temporary(t) || series_set_total(t->series) == 0) {
         return;
     }
     struct buf body = {0};

@@ -64,7 +64,7 @@ enum sql_type {
     SQL_UDDSKETCH,
     SQL_HYPERLOGLOG,
     SQL_CANDLESTICK,
-    SQL_GAUGE, /* from here on, a stored value needs cluster version 5 */
+    SQL_GAUGE,
     SQL_STATE_AGG,
     SQL_TYPE_END,
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GRANT and REVOKE. */
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/statements/definitions.h"
 #include "sql/users/access_statements.h"
@@ -159,12 +158,7 @@ static void run(struct sql_execution *x)
 {
     const struct grant *g = x->tree;
     struct buf body = {0};
-    const struct catalog *catalog = sql_execution_newest_catalog(x, false);
-    if (g->of_backup && catalog != NULL && catalog_cluster_version(catalog) < CLUSTER_VERSION_4) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_4, "the privilege backup");
-        sql_fail_with(x->context, &e);
-    }
+    (void)sql_execution_newest_catalog(x, false);
     if (g->rights == 0) {
         x->tag = g->revokes ? "REVOKE ROLE" : "GRANT ROLE";
         put_changes(x, "", "", &body);

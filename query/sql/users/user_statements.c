@@ -2,7 +2,6 @@
 /* CREATE, ALTER and DROP USER, and CREATE and DROP TOKEN. */
 #include <stdio.h>
 
-#include "proto/cluster_version.h"
 #include "sql/session/sql_rule_hooks.h"
 #include "sql/statements/definitions.h"
 #include "sql/types/sql_text.h"
@@ -313,8 +312,6 @@ static void tell_login(struct sql_execution *x, const struct user_statement *u)
     }
 }
 
-/* Options that only restate the default also work below cluster version 4, where they change
- * nothing. */
 static void put_login_options(struct sql_execution *x, const struct user_statement *u, bool is_new,
                               struct buf *body)
 {
@@ -323,9 +320,7 @@ static void put_login_options(struct sql_execution *x, const struct user_stateme
     uint64_t expiry_ms = u->valid_until != NULL ? read_expiry(x, u->valid_until) : 0;
     bool limits =
         u->says_nologin || expiry_ms != 0 || (u->has_connection_limit && u->connection_limit >= 0);
-    bool restates = is_new || (body->size > 0 &&
-                               catalog_cluster_version(x->context->catalog) < CLUSTER_VERSION_4);
-    if ((!limits && restates) || !sql_need_limits(x)) {
+    if (is_new && !limits) {
         return;
     }
     if (u->says_login || u->says_nologin) {
@@ -383,7 +378,8 @@ static void run_assignment(struct sql_execution *x, const struct user_statement 
 {
     const char *name = u->names.items[0];
     const struct sql_settings *s = x->context->settings;
-    if (!sql_need_limits(x) || (u->lenient && sql_is_admin(s) && !has_user(x, name))) {
+    if (sql_execution_newest_catalog(x, false) == NULL ||
+        (u->lenient && sql_is_admin(s) && !has_user(x, name))) {
         return;
     }
     x->context->target_rights = ACCESS_ALL; /* any one right is enough */
@@ -498,7 +494,7 @@ static void run_create_token(struct sql_execution *x)
     sql_put_access_change(x, change, t->user, &body);
     change.operation = ACCESS_SET_TOKEN_EXPIRY;
     change.time_ms = t->valid_until != NULL ? read_expiry(x, t->valid_until) : 0;
-    if (change.time_ms != 0 && sql_need_limits(x)) {
+    if (change.time_ms != 0) {
         sql_put_access_change(x, change, t->user, &body);
     }
     if (sql_change_access(x, &body)) {

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/catalog/sql_vacuum_figures.h"
 #include "sql/core/sql_stop.h"
@@ -205,22 +204,6 @@ static void add_named_visit(struct sql_execution *x, const struct tsdb_view *vie
     }
 }
 
-static void check_version(struct sql_execution *x)
-{
-    const struct vacuum_tree *v = x->tree;
-    uint32_t needed = v->order.cold ? CLUSTER_VERSION_3 : CLUSTER_VERSION_2;
-    const char *option = v->order.cold ? " (COLD)" : "";
-    if (v->erases) {
-        needed = CLUSTER_VERSION_4;
-        option = " (ERASE)";
-    }
-    if (catalog_cluster_version(x->context->catalog) < needed) {
-        struct err e;
-        (void)cluster_version_refuse(&e, ERR_STATE, needed, "%s%s", x->tag, option);
-        sql_fail_with(x->context, &e);
-    }
-}
-
 /* Adds the tables' materialized views, the alerts and the change log, which also hold values of the tables. */
 static void add_derived_visits(struct sql_execution *x, const struct tsdb_view *view,
                                struct sql_list *visits)
@@ -254,7 +237,6 @@ static struct sql_list list_visits(struct sql_execution *x, const struct tsdb_vi
     struct sql_list visits = {0};
     struct sql_class k;
     x->context->catalog = view->version->catalog;
-    check_version(x);
     for (size_t at = 0; v->tables.count == 0 && sql_class_next_stored(x->context, &at, &k);) {
         add_visit(x, view, k.stored, &visits);
     }

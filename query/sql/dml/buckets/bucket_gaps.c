@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records the gaps that an UPDATE or a DELETE leaves in frozen history (frozen_selection.h). */
-#include "proto/cluster_version.h"
 #include "sql/dml/buckets/bucket_changes.h"
 #include "sql/dml/buckets/frozen_selection.h"
 #include "sql/dml/row_editor.h"
@@ -28,8 +27,7 @@ static bool begin_step(struct gap_step *s, struct sql_execution *x,
                        const struct sql_frozen_selection *r)
 {
     const struct history_spans spans = history_spans_of(x->view, r->table);
-    if (spans.count == 0 || sql_failed(x->context) ||
-        catalog_cluster_version(sql_view_catalog(x->view)) < CLUSTER_VERSION_6) {
+    if (spans.count == 0 || sql_failed(x->context)) {
         return false;
     }
     *s = (struct gap_step){.table = r->table,

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The steps that change buckets, and the target through which exported buckets are loaded. */
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_bucket_tables.h"
 #include "sql/catalog/sql_class.h"
@@ -111,7 +110,6 @@ void sql_settle_dumped_rows(struct sql_execution *x, const struct table *t)
     struct sql_context *c = x->context;
     if (table_has_history(t) && client_has(c, CLIENT_RELOADS_COUNTED_ROWS) &&
         has_delete_step(x->transaction) &&
-        catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6 &&
         (sql_rights_on(c->settings, t->database, t->name) & ACCESS_DEFINE) != 0) {
         struct buf body = {0};
         sql_put_bucket_change(

@@ -2,7 +2,6 @@
 /* Waits for the leader to store the dirty buckets of a materialized view. */
 #include <inttypes.h>
 
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_guard.h"
@@ -91,8 +90,7 @@ static void check_computable(const struct bucket_wait *w, const struct tsdb_view
                  "cannot store a bucket of the %s", e.text);
         sql_hint(x->context,
                  "Correct the rows, or create the view again with a query that takes them. "
-                 "Until then those rows do not expire.%s",
-                 w->erases ? " After `tidemark upgrade finalize`, they stop no erasure." : "");
+                 "Until then those rows do not expire.");
     }
     buf_deinit(&body);
     sql_view_engine_close(engine);
@@ -148,8 +146,7 @@ static bool has_ended(struct bucket_wait *w, bool reports)
         }
         w->can_freeze = rollup_can_freeze(rollups_find(v->version->rollups, view->id), w->last);
         ended = w->can_freeze || s.pending_index > w->index;
-        bool discards = w->erases && rollup_has_states(&view->declared.rollup) &&
-                        catalog_cluster_version(v->version->catalog) >= CLUSTER_VERSION_5;
+        bool discards = w->erases && rollup_has_states(&view->declared.rollup);
         if (!ended && discards) {
             ended = discard_stuck(w, v, view);
         } else if (!ended && reports) {

@@ -3,7 +3,6 @@
 #include "sql/dml/buckets/bucket_writer.h"
 
 #include "base/check.h"
-#include "proto/cluster_version.h"
 #include "sql/dml/buckets/bucket_changes.h"
 
 static void commit_change(struct bucket_writer *w)
@@ -86,13 +85,11 @@ void bucket_writer_put_record(struct bucket_writer *w, struct bytes record)
 void bucket_writer_put_gap(struct bucket_writer *w, const struct table *t,
                            const struct rollup_gap *gap, bool closes)
 {
-    if (catalog_cluster_version(w->x->context->catalog) >= CLUSTER_VERSION_6) {
-        end_record(w);
-        buf_reset(&w->record);
-        rollup_gap_put_record(&w->record, gap, t, closes);
-        bucket_writer_put_record(w, buf_bytes(&w->record));
-        buf_reset(&w->record);
-    }
+    end_record(w);
+    buf_reset(&w->record);
+    rollup_gap_put_record(&w->record, gap, t, closes);
+    bucket_writer_put_record(w, buf_bytes(&w->record));
+    buf_reset(&w->record);
 }
 
 void bucket_writer_end(struct bucket_writer *w)

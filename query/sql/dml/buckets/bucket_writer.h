@@ -39,8 +39,7 @@ struct buf *bucket_writer_begin_series(struct bucket_writer *w, int64_t frozen);
 void bucket_writer_put(struct bucket_writer *w, struct bucket_words b);
 /* Takes a finished record instead. It ignores an empty one. */
 void bucket_writer_put_record(struct bucket_writer *w, struct bytes record);
-/* Adds or closes a gap, whose id is of the table 't'. Call it between series. It does nothing before
- * cluster version 6. */
+/* Adds or closes a gap, whose id is of the table 't'. Call it between series. */
 void bucket_writer_put_gap(struct bucket_writer *w, const struct table *t,
                            const struct rollup_gap *gap, bool closes);
 /* Commits the rest, and frees the writer's memory. Call it also after an error. */

@@ -7,7 +7,6 @@
  *   other rows or another bucket within its span     one of the two, and a gap */
 #include "sql/dml/buckets/dumped_history.h"
 
-#include "proto/cluster_version.h"
 #include "proto/wire_message.h"
 #include "sql/core/sql_guard.h"
 #include "sql/dml/buckets/bucket_changes.h"
@@ -571,7 +570,7 @@ void dumped_history_put_load(struct sql_transaction *t, struct sql_context *c,
                      .table = catalog_table_of_id(c->catalog, d->source_id),
                      .scale = {d->width, d->origin}};
     bool was_paused = sql_guard_pause();
-    bool fits = table_is_history(view) && catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6;
+    bool fits = table_is_history(view);
     if (fits) {
         l.cutoff = table_floor_at(l.table, change.time_ms);
         open_state(&l);

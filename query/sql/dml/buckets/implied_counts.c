@@ -150,8 +150,7 @@ void sql_put_exported_record(struct sql_context *c, const struct table *view, st
         sql_tell_of_loaded_buckets(c, view, record);
     }
     rollup_change_put_record(body, record);
-    if (is_first && converter != NULL && table_is_history(view) &&
-        catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_6) {
+    if (is_first && converter != NULL && table_is_history(view)) {
         put_gaps(c, view, converter, record, body);
     }
     bucket_converter_close(converter);

@@ -4,16 +4,6 @@
 #include "sql/functions/summaries/sql_summary.h"
 
 #include "base/text/ascii.h"
-#include "proto/cluster_version.h"
-
-uint32_t sql_summary_version(enum sql_type type)
-{
-    enum sql_type item = type >= SQL_ARRAY ? sql_type_element(type) : type;
-    if (!sql_type_is_summary(item)) {
-        return 0;
-    }
-    return item >= SQL_GAUGE ? CLUSTER_VERSION_5 : CLUSTER_VERSION_4;
-}
 
 bool sql_summary_finish(struct sql_call *call, void *state)
 {

@@ -10,10 +10,6 @@
 
 #include "sql/functions/sql_state_format.h"
 
-/* The cluster version from which a relation can hold a summary type, or its array. 0 for other
- * types. */
-uint32_t sql_summary_version(enum sql_type type);
-
 /* Generic methods of struct sql_aggregate, for any aggregate that has a state codec. */
 bool sql_summary_finish(struct sql_call *call, void *state);
 bool sql_summary_roll_up(struct sql_call *call, void *state);

@@ -55,12 +55,10 @@ SELECT 1 FROM p AS asof JOIN v ON asof.t = v.t - 1 ==> 1
 UPDATE asof a SET t = asof.v FROM p asof JOIN p q USING (t) WHERE q.t = 3 ==> NOTICE 00000 ==> TAG UPDATE 1
 DELETE FROM asof a USING p asof JOIN p q USING (t) WHERE asof.v = a.t ==> NOTICE 00000 ==> TAG DELETE 1
 
-\case gaps of dates are timestamps in a view and where a query needs that
+\case gaps of dates are timestamps in a view
 CREATE TABLE visits (d date);INSERT INTO visits VALUES ('2023-02-01'), ('2023-02-03')
 SELECT max(b), max(b) - min(b), max(extract(day FROM b)) FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g ==> 2023-02-03|2|3
-SELECT max(b), max(extract(minute FROM b)) FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g ==> 2023-02-03 00:00:00|0
-SELECT max(b) - min(b) > interval '47 hours' FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g ==> t
-SELECT max(b) + 1, nothing FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g ==> ERROR 42703
+SELECT max(b), max(extract(minute FROM b)) FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g ==> ERROR 0A000
 CREATE VIEW days AS (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1);
     CREATE VIEW span AS SELECT max(b) - min(b), min(b::time) FROM days; TABLE span ==> TAG CREATE VIEW ==> TAG CREATE VIEW ==> 2 days|00:00:00
 CREATE VIEW hours AS SELECT sum(extract(hour FROM b)), max(b) - min(b) FROM (SELECT time_bucket_gapfill('1 day', d) b FROM visits GROUP BY 1) g;

@@ -5,7 +5,6 @@
 #include <inttypes.h>
 
 #include "base/text/duration.h"
-#include "proto/cluster_version.h"
 #include "sql/access/sql_rights.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
@@ -113,7 +112,7 @@ static bool keeps_checkpoints(const struct sql_execution *x)
     struct settings *s = x->backend->settings(x->backend->self);
     bool keeps = settings_value(s, SETTING_KEY_CHECKPOINT_KEEP) != 0;
     settings_unref(s);
-    return keeps && catalog_cluster_version(x->context->catalog) >= CLUSTER_VERSION_5;
+    return keeps;
 }
 
 static const char *advise_restore(struct sql_execution *x, const struct table *t)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies the frozen history of a table that is rewritten into hidden levels (view_successors.h). */
 #include "base/text/digits.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_stored_type.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
@@ -87,15 +86,6 @@ static struct bucket_origin origin_of_column(const struct view_successors *s,
         return (struct bucket_origin){0};
     }
     if (value_is_long(from.stored) != value_is_long(to.stored)) {
-        if (catalog_cluster_version(s->x->context->catalog) >= CLUSTER_VERSION_6) {
-            return origin;
-        }
-        warn_of_loss(s, field.name,
-                     value_is_long(to.stored)
-                         ? "keeps only count, first and last, because it stores no sums and "
-                           "extremes of a long numeric"
-                         : "keeps only first and last for expired rows, because it has stored no "
-                           "sums and extremes of a long numeric");
         return origin;
     }
     origin.exponent = scale_of(&to) - scale_of(&from);
@@ -309,8 +299,7 @@ static bool adds_default(const struct view_successors *s)
 static bool put_default_gaps(const struct view_successors *s, const struct table *level,
                              const struct table *hidden, const struct late_plan *plan)
 {
-    if (sql_failed(s->x->context) || !adds_default(s) ||
-        catalog_cluster_version(s->x->context->catalog) < CLUSTER_VERSION_6) {
+    if (sql_failed(s->x->context) || !adds_default(s)) {
         return false;
     }
     struct rollup_gap gap = {.cause = GAP_CONVERTED,

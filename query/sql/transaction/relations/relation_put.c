@@ -2,19 +2,8 @@
 /* Creates, replaces and drops relations as steps of a transaction (sql_relations.h). */
 #include "base/check.h"
 #include "base/hash.h"
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_temporary_names.h"
 #include "sql/transaction/relations/relation_steps.h"
-
-bool sql_relations_are_available(struct sql_context *c, const char *what)
-{
-    struct err e;
-    if (catalog_cluster_version(c->catalog) >= CLUSTER_VERSION_3) {
-        return true;
-    }
-    (void)cluster_version_refuse(&e, ERR_STATE, CLUSTER_VERSION_3, "%s", what);
-    return sql_fail_with(c, &e);
-}
 
 uint64_t sql_relation_new_id(struct sql_execution *x, const char *database)
 {
@@ -74,8 +63,7 @@ bool sql_relation_lock_both(struct sql_execution *x, const struct table *removed
         (removed == NULL || strcmp(removed->name, added->name) != 0)) {
         sql_transaction_want_lock(t, name_lock(added));
     }
-    return sql_relations_are_available(x->context, x->tag) &&
-           sql_transaction_take_locks(t, x->context);
+    return sql_transaction_take_locks(t, x->context);
 }
 
 /* Handles a refused definition. The statement has already checked its catalog, so an unexpected

@@ -3,7 +3,6 @@
  * buckets. */
 #include "sql/transaction/relations/view_successors.h"
 
-#include "proto/cluster_version.h"
 #include "sql/catalog/sql_class.h"
 #include "sql/core/sql_strings.h"
 #include "sql/dml/buckets/bucket_changes.h"
@@ -74,12 +73,7 @@ static bool check_fields(const struct view_successors *s, const struct table *vi
 static bool check_view(const struct view_successors *s, const struct table *view)
 {
     struct sql_context *c = s->x->context;
-    if (catalog_cluster_version(c->catalog) < CLUSTER_VERSION_4) {
-        sql_fail(c, SQLSTATE_DEPENDENT_OBJECTS_STILL_EXIST,
-                 "this change would rewrite table \"%s\", which a materialized view uses",
-                 s->removed->name);
-        sql_hint(c, "That needs cluster version 4. Run `tidemark upgrade finalize`.");
-    } else if (sql_has_bucket_steps(s->x->transaction, view)) {
+    if (sql_has_bucket_steps(s->x->transaction, view)) {
         sql_fail(c, SQLSTATE_ACTIVE_SQL_TRANSACTION,
                  "cannot rewrite table \"%s\", because this transaction has changed the buckets of "
                  "its materialized views",
@@ -101,8 +95,7 @@ bool view_successors_are_possible(struct sql_execution *x, const struct table *t
     bool has_frozen_level = false;
     const struct table *view = NULL;
     for (size_t place = 0; (view = sql_next_view_of(catalog, t, &place)) != NULL;) {
-        is_refused |= catalog_cluster_version(catalog) < CLUSTER_VERSION_4 ||
-                      sql_has_bucket_steps(x->transaction, view);
+        is_refused |= sql_has_bucket_steps(x->transaction, view);
         if (table_is_history(view)) {
             has_new_level |= rollups_find(v->version->rollups, view->id) == NULL;
             has_frozen_level |= rollup_frozen_in(v, view) > INT64_MIN;

@@ -28,7 +28,7 @@ struct view_successors {
     const struct tsdb_view *buckets; /* has the buckets to copy; NULL: the execution's view */
 };
 
-/* Whether the transaction and the cluster version allow a rewrite of 't' that converts nothing. */
+/* Whether the transaction allows a rewrite of 't' that converts nothing. */
 bool view_successors_are_possible(struct sql_execution *x, const struct table *t);
 /* Locks the materialized views and closes them to other sessions. The caller has set the first four
  * fields and 'rows', and has
