@@ -61,10 +61,10 @@ cluster_python_test(recover operations/recover.py BUSY SKIP_TEXT LABELS cluster 
     CLASSES Protected Troubles Switch)
 cluster_python_test(slow_clients operations/slow_clients.py CLASSES Readers Waiters)
 cluster_python_test(slow_queries operations/slow_queries.py BUSY SKIP_CODE)
-# libfaketime replaces the same calls as the sanitizers. Repair builds release 0.4.0 first.
+# libfaketime replaces the same calls as the sanitizers.
 if(NOT TIDEMARK_SANITIZE)
     cluster_python_test(clocks.Guard operations/clocks.py LONG ARGS Guard)
-    cluster_python_test(clocks.Repair operations/clocks.py BUSY SKIP_TEXT LABELS cluster nightly
+    cluster_python_test(clocks.Repair operations/clocks.py BUSY LABELS cluster nightly
         ARGS Repair)
 endif()
 
@@ -73,7 +73,6 @@ cluster_python_test(alerts alerts/test_rules.py CLASSES Statements Failures)
 cluster_python_test(alerts alerts/test_receivers.py CLASSES Receivers)
 cluster_python_test(alerts alerts/test_rights.py CLASSES Rights)
 cluster_python_test(alerts alerts/test_ends.py CLASSES Results Moves Senders)
-cluster_python_test(alerts alerts/test_ends.py BUSY SKIP_TEXT LABELS nightly CLASSES Upgrade)
 cluster_python_test(alerts.judge alerts/judge.py LONG SKIP_CODE)
 cluster_python_test(alerts alerts/test_faults.py CLASSES Failover)
 cluster_python_test(alerts alerts/test_peers.py CLASSES Alertmanager)
@@ -87,12 +86,12 @@ if(NOT TIDEMARK_SANITIZE)
     cluster_python_test(alerts alerts/test_faults.py LABELS nightly CLASSES Clocks)
 endif()
 
-# Upgrades. Each test builds its release first, which takes minutes, so the gate runs only one.
+# Upgrades. The first test builds the last release, which takes minutes.
 cluster_python_test(upgrade.0_6 upgrade/upgrade_0_6.py BUSY LONG SKIP_TEXT)
-cluster_c_test(upgrade upgrade/upgrade.c BUSY LONG SKIP_TEXT LABELS cluster nightly)
-foreach(name 0_1 0_2 0_3 0_4 0_5 buckets features tiering years)
-    cluster_python_test(upgrade.${name} upgrade/upgrade_${name}.py BUSY LONG SKIP_TEXT
-        LABELS cluster nightly)
+file(GLOB fixtures CONFIGURE_DEPENDS upgrade/golden/*.tar.xz)
+foreach(fixture ${fixtures})
+    string(REGEX REPLACE ".*/(.*)\\.tar\\.xz" "\\1" name "${fixture}")
+    cluster_python_test(fixture.${name} upgrade/fixtures.py ARGS ${name})
 endforeach()
 
 # Backups and exports
@@ -111,9 +110,7 @@ cluster_python_test(parquet_readers backup/parquet_readers.py SKIP_CODE)
 cluster_python_test(rehearsal backup/rehearsal.py CLASSES Directory)
 cluster_python_test(rehearsal backup/rehearsal.py LABELS nightly CLASSES Bucket)
 cluster_python_test(restore backup/restore_statement.py ARGS OneNode Corruption)
-cluster_python_test(restore.rule backup/restore_rule.py ARGS Restart RestoredCluster Version5)
-cluster_python_test(restore.release backup/restore_rule.py SKIP_TEXT LABELS cluster nightly
-    ARGS Release)
+cluster_python_test(restore.rule backup/restore_rule.py ARGS Restart RestoredCluster)
 cluster_python_test(restore.more backup/restore_statement.py BUSY LABELS cluster nightly
     CLASSES ThreeNodes Limits Retention RetentionOnThree Buckets BucketsOnThree)
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""No false end and no missed one: limits, expired rows, slow rules, two clusters, and the upgrade.
+"""No false end and no missed one: limits, expired rows, slow rules, and two clusters.
 
     test_ends.py PROGRAMS [unittest arguments]
 """
@@ -17,7 +17,6 @@ import unittest
 from alert_case import HOT, PROGRAMS, AlertCase
 from harness import ROOT, SqlCluster, messages, web
 from harness.receiver import Receiver
-from harness.upgrade_cluster import UpgradeCluster, released
 
 
 class Results(AlertCase):
@@ -357,52 +356,6 @@ class Senders(AlertCase):
             self.message("TidemarkRecordsLost", instance=f"n{node + 1}")
         self.assertEqual(len({b["groupKey"] for b in self.chat.bodies
                               if b["groupLabels"]["alertname"] == "TidemarkRecordsLost"}), 2)
-
-
-class Upgrade(AlertCase):
-    def test_no_alert_ends_and_release_0_5_reads_the_new_rows(self):
-        old = released("0.5.0")
-        self.start(3, nodes=UpgradeCluster(old, PROGRAMS))
-        c = self.nodes
-
-        def fire(device, leader):
-            c.lead(leader)
-            self.put(device, 90)
-            alert = self.message("hot", device=device)
-            self.wait("a commit", lambda: all(row["delivery"] == "chat: sent"
-                                              for row in self.sql("SHOW ALERTS")))
-            self.assertEqual(self.chat.alerts("hot", "resolved"), [])
-            return "tidemark_cluster" in alert["labels"]
-
-        def groups(device):
-            return {(body["groupKey"], a["fingerprint"]) for body in self.chat.bodies
-                    for a in body["alerts"] if a["labels"].get("device") == device}
-
-        self.sql(f"CREATE ALERT hot EVERY 100ms NOTIFY chat {HOT}")
-        self.assertFalse(fire("old", 0))
-        c.restart(1, PROGRAMS)
-        self.assertFalse(fire("mixed", 1))
-        self.assertFalse(fire("back", 2))
-        for node in (0, 2):
-            c.restart(node, PROGRAMS)
-        self.assertTrue(fire("new", 2))
-        for node in (2, 0):
-            c.stop(node, signal.SIGKILL)
-            c.start_with(node, PROGRAMS)
-        self.sql("DELETE FROM t WHERE device <> 'new'")
-        for device in ("old", "mixed", "back"):
-            self.message("hot", "resolved", device=device)
-            self.assertEqual(len(groups(device)), 1)
-        self.put("last", 90)
-        self.message("hot", device="last")
-        self.assertEqual(len(groups("new")), 1)
-
-        since = self.shown("SHOW ALERTS", labels='{"device":"new"}')["since"]
-        c.restart(1, old)
-        c.lead(1)
-        self.shown("SHOW ALERTS", labels='{"device":"new"}', state="firing", since=since)
-        self.sql("DELETE FROM t")
-        self.message("hot", "resolved", device="new")
 
 
 unittest.main()

@@ -103,13 +103,6 @@ class Statements(AlertCase):
         self.sql("SELECT test_receiver('chat')")
         self.assertEqual(self.chat.header_names & {"content-type", "expect"}, {"content-type"})
 
-    def test_rules_need_cluster_version_5(self):
-        self.start(1, "--test-cluster-version=4")
-        self.refused(f"CREATE ALERT a {HOT}", "cluster version 5")
-        self.nodes.run("upgrade", "finalize", "--yes")
-        self.sql(f"CREATE ALERT a {HOT}")
-        self.refused(f"CREATE ALERT a {HOT}", "already exists")
-
     def test_no_client_reaches_the_store(self):
         self.start()
         self.sql("ALTER SYSTEM SET wal_level = 'logical'")

@@ -87,18 +87,17 @@ class Command(Case):
     def test_static_keys_win_over_every_other_source(self):
         others = {**self.identity, **self.container,
                   **self.config("[default]\nrole_arn = a\nsource_profile = default")}
-        self.assertIn("warning: the role_arn of the profile [default] is not assumed",
-                      self.assert_signer("static", {**others, **KEYS}, "--instance-role"))
+        self.assert_signer("static", {**others, **KEYS}, "--instance-role")
         self.assertEqual((len(self.cloud.keys), self.cloud.metadata_count), (1, 0))
 
-    def test_strict_profiles_assume_the_role_at_the_endpoint_of_the_services(self):
+    def test_a_profile_assumes_the_role_at_the_endpoint_of_the_services(self):
         del os.environ["AWS_ENDPOINT_URL"]
         profile = self.config(
             f"[default]\naws_access_key_id = {cloud_mock.STATIC[0]}\n"
             f"aws_secret_access_key = {cloud_mock.STATIC[1]}\nrole_arn = a\n"
             f"source_profile = default\nendpoint_url = {self.cloud.url}/wrong\nservices = own\n"
             f"[services own]\ns3 =\n  endpoint_url = {self.cloud.url}")
-        self.assertNotIn("warning", self.assert_signer("static as a", profile, "--strict-profiles"))
+        self.assertNotIn("warning", self.assert_signer("static as a", profile))
 
     def test_a_refusal_has_the_servers_message(self):
         self.file("jwt", "a.stale-token-of-the-pod.b")

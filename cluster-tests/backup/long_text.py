@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Compressed text through an upgrade, a repair, a salvage, a restore and the cold tier.
+"""Compressed text through a vacuum, a repair, a salvage, a restore and the cold tier.
 
 long_text.py PROGRAMS [unittest options]
 """
@@ -36,7 +36,7 @@ class LongText(unittest.TestCase):
         os.environ.update(AWS_ENDPOINT_URL=cloud.url, AWS_ACCESS_KEY_ID=cloud_mock.STATIC[0],
                           AWS_SECRET_ACCESS_KEY=cloud_mock.STATIC[1])
         self.cluster = self.enterContext(UpgradeCluster(
-            PROGRAMS, PROGRAMS, flags=["--test-cluster-version=5", "--object-store=s3://cold"]))
+            PROGRAMS, PROGRAMS, flags=["--object-store=s3://cold"]))
         self.wanted = self.cluster.psql(DIGEST.format(f"{ROWS} WHERE i % 3 > 0"))
 
     def parts(self, version):
@@ -53,15 +53,11 @@ class LongText(unittest.TestCase):
         for node in range(cluster.count):
             self.assertEqual(cluster.psql(DIGEST.format("TABLE hits"), node), self.wanted)
 
-    def upgrade(self):
+    def fill(self):
         c = self.cluster
         c.psql(f"SET CLUSTER SETTING autovacuum = 'off'; {TABLE}")
         c.psql(f"INSERT INTO hits {ROWS}; CHECKPOINT; DELETE FROM hits WHERE c1 = 0")
-        self.assertEqual(self.parts(7), {})
-        size = int(c.psql("SELECT hypertable_size('hits')"))
-        c.finalize()
-        c.psql("VACUUM")
-        c.wait("small parts", lambda: int(c.psql("SELECT hypertable_size('hits')")) < size / 3)
+        c.psql("VACUUM FULL")
         self.check_rows(c)
         c.check_agreement()
 
@@ -91,7 +87,7 @@ class LongText(unittest.TestCase):
 
     def test_the_rows_stay_the_same(self):
         c = self.cluster
-        self.upgrade()
+        self.fill()
         c.run("backup", f"{c.folder}/backup")
         c.run("backup", "verify", f"{c.folder}/backup")
         self.check_copy("restore", f"{c.folder}/backup")

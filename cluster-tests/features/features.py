@@ -28,7 +28,7 @@ from run import Finding, facts_of_difference
 from servers import Servers
 from upkeep import Cool, Quota, Retire
 
-RELEASE = "0.5.0"  # of the old node in the mixed run
+RELEASE = upgrade_cluster.RELEASE  # of the old node in the mixed run
 NAMES = [fault.name for fault in FAULTS]
 
 
@@ -205,7 +205,7 @@ def summarize(totals):
 
 def main():
     arguments = parse_arguments()
-    old = upgrade_cluster.released(RELEASE) if arguments.mixed == RELEASE else arguments.mixed
+    old = upgrade_cluster.released() if arguments.mixed == RELEASE else arguments.mixed
     seeds = range(arguments.first, arguments.first + (1 if arguments.script else arguments.seeds))
     shares = [seeds[i::arguments.jobs] for i in range(min(arguments.jobs, len(seeds)))]
     totals = sum(jobs.side_by_side(lambda share: play_share(arguments, share, old), shares),

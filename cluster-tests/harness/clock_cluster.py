@@ -15,14 +15,14 @@ def remove_shared_memory(pid):
         pathlib.Path("/dev/shm", name).unlink(missing_ok=True)
 
 
-class ClockCluster(SqlCluster):
-    def __init__(self, programs, count, **options):
+class FakeClocks:
+    """A mixin for a cluster, whose nodes then read their clocks from files."""
+
+    def __init__(self, *arguments, **options):
         libraries = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
         if not libraries:
             raise Failure("libfaketime is missing: run scripts/setup")
-        super().__init__(programs, count, **options)
-        self.archive = f"{self.folder}/archive"
-        self.flags.append(f"--archive-dir={self.archive}")
+        super().__init__(*arguments, **options)
         self.set_clocks("+0")
         for i in range(self.count):
             self.variables[i] = {
@@ -46,3 +46,10 @@ class ClockCluster(SqlCluster):
         for i in nodes or range(self.count):
             pathlib.Path(self.folder, "clock").write_text(offset)
             os.replace(f"{self.folder}/clock", f"{self.folder}/clock{i}")
+
+
+class ClockCluster(FakeClocks, SqlCluster):
+    def __init__(self, programs, count, **options):
+        super().__init__(programs, count, **options)
+        self.archive = f"{self.folder}/archive"
+        self.flags.append(f"--archive-dir={self.archive}")

@@ -39,6 +39,7 @@ class Cloud(http.server.ThreadingHTTPServer):
         self.objects = {}  # by bucket and key
         self.keys = {STATIC[0]: {"secret": STATIC[1], "token": None, "who": "static"}}
         self.lifetime_s = 3600
+        self.has_object_lock = True
         self.signers = []  # the id of the key of each request to S3
         self.hosts = set()  # of these requests
         self.refusals = []  # for the next of them
@@ -171,7 +172,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             return 204, ""
         if self.command == "PUT":
             checksum = base64.b64encode(hashlib.md5(self.body).digest()).decode()
-            if self.headers["content-md5"] != checksum:
+            if self.server.has_object_lock and self.headers["content-md5"] != checksum:
                 raise Refusal(400, "InvalidRequest", "Object Lock needs Content-MD5.")
             objects[key] = (self.body, time.time())
         if key not in objects:  # as for keys that may list only below a prefix

@@ -9,26 +9,20 @@ import sys
 import threading
 
 from harness import ROOT, WAIT_SECONDS, Failure, SqlCluster
+from testbed.releases import last_release
 
-COMMITS = {
-    "0.1.0": "5950fbd370029714768fe82936d407bccbf74fb0",
-    "0.2.0": "660f9ecb2c6f19b469198fa4c8861de5909a246c",
-    "0.3.0": "923b1d71b358feea7e2ceff96b4de7faf25b91ba",
-    "0.4.0": "647e5b0afcc8c61caa68672ebad3f3bf0f059238",
-    "0.5.0": "2378c0f53c0d9156f708ec7ac13dc9dd3c0e9454",
-    "0.6.0": "c57b30ee6ad369f9a4a4dbf7cf3ef1496192cd7c",
-}
+RELEASE, COMMIT = last_release()
 DISAGREEMENT = "checkpoints-differ|(part|manifest|object)-damaged"  # events in a log
 EXIT_NO_COMMIT = 3
 SMALL_LOGS = ["--wal-segment-size=4MiB"]
 
 
-def released(release):
-    """The folder of its programs, built from the git history. Without that, the test ends."""
+def released():
+    """The folder of the last release's programs, built from the git history, or a skip."""
     script = ROOT / "scripts" / "build-commit"
-    built = subprocess.run([script, COMMITS[release]], stdout=subprocess.PIPE, text=True)
+    built = subprocess.run([script, COMMIT], stdout=subprocess.PIPE, text=True)
     if built.returncode == EXIT_NO_COMMIT:
-        print(f"skipped: this checkout lacks the commit of release {release}")
+        print(f"skipped: this checkout lacks the commit of release {RELEASE}")
         sys.exit(0)
     built.check_returncode()
     return built.stdout.strip()

@@ -297,7 +297,7 @@ class Json(unittest.TestCase):
             query = "".join(f"&{name}={value}" for name, value in options.items())
             self.store(text, "tags=d&time=ts&time_zone=Europe/Berlin" + query, tables[0])
             response = self.grpc.call(
-                "WriteJsonWithOptions", None, database=self.database, table=tables[1],
+                "WriteJson", None, database=self.database, table=tables[1],
                 time_field="ts", time_zone="Europe/Berlin", documents=[{"text": text.encode()}],
                 options=[{"name": name, "value": value} for name, value in options.items()],
                 tag_names=["d"])

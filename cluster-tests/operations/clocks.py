@@ -12,7 +12,6 @@ import time
 import unittest
 
 from harness import WAIT_SECONDS, Failure, clock_cluster, take_programs, web
-from harness.upgrade_cluster import released
 
 PROGRAMS = take_programs()
 YEARS = "+1825d"
@@ -115,22 +114,19 @@ class Guard(Case):
 
 
 class Repair(Case):
-    def test_a_directory_that_release_0_4_has_moved_ahead_works_again(self):
-        c = self.enterContext(ClockCluster(released("0.4.0"), 1))
+    def test_a_node_that_has_accepted_a_wrong_clock_works_again(self):
+        c = self.enterContext(ClockCluster(PROGRAMS, 1))
         c.psql("ALTER SYSTEM SET archive_mode = on;" + SCHEMA)
         c.run("backup", f"{c.folder}/before")
         c.set_clocks(YEARS)
+        c.psql("SELECT accept_clock()")
         c.wait("expiry", lambda: c.psql(SUMS) == "|1")
         c.set_clocks("+0")
         c.run("backup", f"{c.folder}/ahead")
         self.assertIn("retention", c.insert(100))
 
-        c.programs = PROGRAMS
         c.restart()
         self.expect_report(c, 0, "clock_behind_log", "clock-behind-log")
-        with self.assertRaisesRegex(Failure, "upgrade finalize"):
-            c.psql("SELECT accept_clock()")
-        c.run("upgrade", "finalize")
         c.psql("SELECT accept_clock()")
         self.assertAlmostEqual(c.metric("backup_timestamp"), time.time(), delta=3600)
         c.await_trust()

@@ -209,11 +209,6 @@ class Sizes(unittest.TestCase):
             with self.assertRaisesRegex(Failure, "22023"):
                 node.psql(f"SET max_statement_memory = '{value}'")
 
-    def test_version_4_stores_no_default_that_its_release_lacks(self):
-        node = self.enterContext(SqlCluster(PROGRAMS, flags=["--test-cluster-version=4"]))
-        with self.assertRaisesRegex(Failure, "needs cluster version 5"):
-            node.psql("ALTER SYSTEM SET max_statement_memory = '1GB'")
-
     def test_a_small_follower_keeps_up_with_a_large_leader(self):
         nodes = SqlCluster(PROGRAMS, count=3)
         nodes.variables = {i: {"TIDEMARK_MEMORY": "64GiB"} for i in range(3)}

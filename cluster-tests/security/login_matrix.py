@@ -45,7 +45,6 @@ CALLS: dict[str, tuple[dict[str, Any], set[str], str | tuple[str, str]]] = {
     "WriteLines": ({"database": "plant", "lines": LINE.encode()}, WRITER, "OK"),
     "WriteRows": (POWER, WRITER, "OK"),
     "WriteJson": (POWER, WRITER, "OK"),
-    "WriteJsonWithOptions": (POWER, WRITER, "OK"),
     "AnnounceImport": (POWER, WRITER, "OK"),
     "Delete": ({**POWER, "has_until": True, "until": 0}, WRITER, "OK"),
     "SetTags": ({**POWER, "values": [{"tag": "site", "value": b"x"}]}, WRITER, "OK"),

@@ -10,7 +10,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/wire.h"
 #include "sim/world.h"
 #include "tsdb/state/db.h"
@@ -193,16 +192,14 @@ void aging_run(struct world *w)
         return;
     }
     look(a, n);
-    const struct tsdb *db = member_tsdb(n->member); /* NULL while it installs a snapshot */
-    uint32_t version = db != NULL ? tsdb_cluster_version(db) : 0;
     struct buf body = {0};
     if (!a->made) {
         a->kind = COMMAND_CREATE_TABLE;
         make_table(&body);
-    } else if (!a->has_files && version >= CLUSTER_VERSION_2) {
+    } else if (!a->has_files) {
         a->kind = COMMAND_SET_SETTING;
         make_file_setting(a, &body);
-    } else if (!a->has_pages && version >= CLUSTER_VERSION_5) {
+    } else if (!a->has_pages) {
         a->kind = COMMAND_SET_SETTING;
         make_page_setting(a, &body);
     } else if (random_chance(&a->random, 1, 8)) {

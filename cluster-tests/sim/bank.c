@@ -12,7 +12,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/row_change.h"
 #include "proto/wire.h"
 #include "sim/table_request.h"
@@ -172,15 +171,14 @@ static void put_transfer(struct bank *b, const struct statement *s, struct buf *
                                 a[to].balance + amount});
 }
 
-static enum command_kind make_command(struct bank *b, const struct statement *s, bool may_erase,
-                                      struct buf *out)
+static enum command_kind make_command(struct bank *b, const struct statement *s, struct buf *out)
 {
     if (s->table_id == 0) {
         table_request_put(out, "bank", "balance", "account");
         return COMMAND_CREATE_TABLE;
     }
     if (s->row_count > 0 && random_chance(&b->random, 1, TRANSFERS_PER_VACUUM)) {
-        bool erases = may_erase && s->index % 2 == 0;
+        bool erases = s->index % 2 == 0;
         vacuum_put_order(out, &(struct vacuum_order){
                                   .vacuums = true, .erases_tags = erases, .erases_copies = erases});
         vacuum_put_table(out, s->table_id, 0);
@@ -227,9 +225,7 @@ static void commit(struct teller *t)
         return; /* the snapshot was lost when its node stopped */
     }
     struct buf body = {0};
-    bool may_erase = member_tsdb(n->member) != NULL &&
-                     tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_4;
-    t->kind = make_command(b, &t->read, may_erase, &body);
+    t->kind = make_command(b, &t->read, &body);
     t->asked = true;
     t->request = (struct member_request){.done = on_answer,
                                          .deadline_ms = b->world->now_us / WORLD_MS + DEADLINE_MS};
@@ -244,7 +240,6 @@ static void begin(struct teller *t)
     struct node *n = &w->nodes[random_below(&t->bank->random, w->node_count)];
     struct err e; /* read errors are expected from injected disk faults */
     if (node_is_serving(n) && member_may_view(n->member) &&
-        tsdb_cluster_version(member_tsdb(n->member)) >= CLUSTER_VERSION_2 &&
         read_accounts(t->bank, n, &t->read, &e) == ERR_OK) {
         t->node = n;
         t->incarnation = n->incarnation;

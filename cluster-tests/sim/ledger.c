@@ -15,7 +15,6 @@
 
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/transaction.h"
 #include "proto/wire.h"
 #include "sim/table_request.h"
@@ -314,9 +313,6 @@ static void check_content(struct ledger *l, const struct node *n, const struct c
                        " was acknowledged at index %" PRIu64,
                        n->name, k, index, later, l->acked_index[later]);
         }
-    }
-    if (k != 0 && tsdb_cluster_version(member_tsdb(n->member)) < CLUSTER_VERSION_2) {
-        world_fail(l->world, "%s has applied a transaction at cluster version 1", n->name);
     }
     l->world->counts.transaction_reads += k != 0 ? 1 : 0;
 }

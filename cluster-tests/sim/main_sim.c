@@ -28,7 +28,7 @@ enum { SEEDS_DEFAULT = 500 };
 /* The version scenario of each seed. There are five entries, so that the choice is independent of
  * choices made by a seed's low bits. */
 static const enum world_versions versions[] = {WORLD_NEWEST, WORLD_UPGRADE, WORLD_MIXED,
-                                               WORLD_NEWEST, WORLD_UPGRADE};
+                                               WORLD_NEWEST, WORLD_MIGRATION};
 
 static void add(struct world_counts *total, const struct world_counts *one)
 {

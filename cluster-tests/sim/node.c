@@ -171,12 +171,10 @@ static void open_member(struct node *n)
         .weaken = w->weaken | (w->tiering != NULL ? (unsigned)WEAKEN_CLOCK : 0),
         .weaken_state = w->weaken_state,
         .weaken_history = w->weaken_history,
-        /* Release 0.5.0 and older ones report no health, and exit when their disk stalls. */
-        .weaken_health = w->weaken_health | (n->old_program ? (unsigned)HEALTH_WEAKEN_REPORTS : 0),
-        .disk_timeout_ms = n->old_program ? MEMBER_DISK_STALL_MS : 0,
+        .weaken_health = w->weaken_health,
         .archive_dir = WORLD_ARCHIVE_DIR,
         .cluster_version_new = w->versions == WORLD_NEWEST ? CLUSTER_VERSION_MAX : 0,
-        .cluster_version_max = n->old_program ? CLUSTER_VERSION_1 : 0,
+        .cluster_version_max = n->old_program ? upgrader_old_version(w) : 0,
     };
     tiering_node_starting(n, &options);
     n->member = member_open(&options, now_ms(n));
@@ -209,6 +207,7 @@ static bool open_directory(struct node *n)
         .name = n->name,
         .segment_size = WORLD_SEGMENT_SIZE,
         .recovery_mode = -1,
+        .upgrades_data = n->world->versions == WORLD_MIGRATION,
         .succession_weaken = n->world->weaken_succession,
     };
     struct err e;

@@ -3,7 +3,6 @@
 #include "sim/retirer.h"
 #include "base/check.h"
 #include "base/mem.h"
-#include "proto/cluster_version.h"
 #include "proto/tidemark/v1/data.fields.h"
 #include "proto/wire.h"
 #include "proto/write_builder.h"
@@ -168,8 +167,7 @@ void retirer_run(struct world *w)
     }
     r->next_us = w->now_us + random_between(&r->random, PAUSE_MIN_MS, PAUSE_MAX_MS) * WORLD_MS;
     struct node *n = &w->nodes[random_below(&r->random, w->node_count)];
-    if (!node_is_serving(n) || member_tsdb(n->member) == NULL ||
-        tsdb_cluster_version(member_tsdb(n->member)) < CLUSTER_VERSION_5) {
+    if (!node_is_serving(n) || member_tsdb(n->member) == NULL) {
         return;
     }
     /* The checks of tiering know all tables, so that world gets no other. */

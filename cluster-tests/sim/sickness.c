@@ -40,7 +40,6 @@ unsigned sickness_weaken_named(const char *name)
         {"reach", HEALTH_WEAKEN_REACH},         {"comparison", HEALTH_WEAKEN_COMPARISON},
         {"patience", HEALTH_WEAKEN_PATIENCE},   {"shunning", HEALTH_WEAKEN_SHUNNING},
         {"lagging", HEALTH_WEAKEN_LAGGING},     {"absence", HEALTH_WEAKEN_ABSENCE},
-        {"reports", HEALTH_WEAKEN_REPORTS},
     };
     return world_find_rule(rules, sizeof rules / sizeof rules[0], name);
 }

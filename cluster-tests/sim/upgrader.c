@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The operator of an upgrade. Decides which program each node starts with, replaces old programs,
- * and finalizes. The old program is a member that supports only cluster version 1.
+ * and finalizes. The old program is a member that supports only one cluster version.
  *
  * The upgrader has its own random stream, so it does not change which faults a seed draws. */
 #include <inttypes.h>
@@ -23,13 +23,23 @@ struct upgrader {
     bool finalized; /* a finalize request was acknowledged */
 };
 
+static bool upgrades(const struct world *w)
+{
+    return w->versions == WORLD_UPGRADE || w->versions == WORLD_MIGRATION;
+}
+
+uint32_t upgrader_old_version(const struct world *w)
+{
+    return w->versions == WORLD_MIGRATION ? CLUSTER_VERSION_MIN - 1 : CLUSTER_VERSION_MIN;
+}
+
 void upgrader_open(struct world *w)
 {
     struct upgrader *u = mem_zalloc(sizeof *u);
     u->world = w;
     u->random = random_seeded(w->seed * UINT64_C(0x9E3779B97F4A7C15) + 7);
     u->roll_us = w->now_us + random_between(&u->random, ROLL_MIN_S, ROLL_MAX_S) * WORLD_SECOND;
-    u->next_us = w->versions == WORLD_UPGRADE ? u->roll_us : UINT64_MAX;
+    u->next_us = upgrades(w) ? u->roll_us : UINT64_MAX;
     w->upgrader = u;
 }
 
@@ -47,7 +57,7 @@ static bool wants_old_program(struct world *w)
 {
     struct upgrader *u = w->upgrader;
     if (w->versions == WORLD_MIXED || w->now_us < u->roll_us) {
-        return random_chance(&u->random, 1, 2);
+        return w->versions == WORLD_MIGRATION || random_chance(&u->random, 1, 2);
     }
     return !world_is_healing(w) && random_chance(&u->random, 1, 6);
 }
@@ -55,10 +65,10 @@ static bool wants_old_program(struct world *w)
 void upgrader_choose_program(struct node *n)
 {
     struct world *w = n->world;
-    if (w->versions == WORLD_MIXED || w->versions == WORLD_UPGRADE) {
+    if (w->versions == WORLD_MIXED || upgrades(w)) {
         n->old_program = wants_old_program(w);
     }
-    if (n->old_program && storage_cluster_version(n->storage) > CLUSTER_VERSION_1) {
+    if (n->old_program && storage_cluster_version(n->storage) > upgrader_old_version(w)) {
         world_say(w, "%s: the old program refuses the directory, the new one starts", n->name);
         n->old_program = false;
     }
@@ -137,7 +147,7 @@ uint64_t upgrader_next_us(const struct world *w)
 
 void upgrader_heal(struct world *w)
 {
-    for (size_t i = 0; i < w->node_count && w->versions == WORLD_UPGRADE; i++) {
+    for (size_t i = 0; i < w->node_count && upgrades(w); i++) {
         if (w->nodes[i].up && w->nodes[i].old_program) {
             replace_program(&w->nodes[i]);
         }
@@ -153,7 +163,7 @@ void upgrader_check_step(struct node *n)
     uint32_t marked = storage_cluster_version(n->storage);
     bool may_rise =
         w->versions == WORLD_NEWEST || w->versions == WORLD_SCENE || w->upgrader->ever_asked;
-    if (marked > CLUSTER_VERSION_1 && !may_rise) {
+    if (marked > CLUSTER_VERSION_MIN && !may_rise) {
         world_fail(w, "%s cannot go back to the old program, and nobody finalized", n->name);
     }
     if (db == NULL) {
@@ -167,7 +177,8 @@ void upgrader_check_step(struct node *n)
     if (version < n->cluster_version) {
         world_fail(w, "%s went back to cluster version %" PRIu32, n->name, version);
     }
-    if (w->versions != WORLD_NEWEST && n->cluster_version != 0 && version > n->cluster_version &&
+    if (w->versions != WORLD_NEWEST && n->cluster_version >= upgrader_old_version(w) &&
+        version > n->cluster_version &&
         tsdb_checkpoint_index(db) >= tsdb_cluster_version_index(db)) {
         w->counts.crossing_snapshots++;
     }
@@ -180,6 +191,9 @@ void upgrader_check_end(struct world *w)
     bool raised = w->upgrader->finalized || w->versions == WORLD_NEWEST;
     if (raised && version != CLUSTER_VERSION_MAX) {
         world_fail(w, "the cluster is at version %" PRIu32 ", not the highest", version);
+    }
+    if (version < CLUSTER_VERSION_MIN) {
+        world_fail(w, "the cluster has stayed at version %" PRIu32, version);
     }
     w->counts.finalizations = w->upgrader->ever_asked && version == CLUSTER_VERSION_MAX ? 1 : 0;
 }

@@ -27,6 +27,8 @@ void upgrader_open(struct world *w);
 void upgrader_close(struct world *w);
 void upgrader_run(struct world *w);
 uint64_t upgrader_next_us(const struct world *w);
+/* The only cluster version at which an old program serves. */
+uint32_t upgrader_old_version(const struct world *w);
 /* Sets n->old_program for this start, once the directory is open. */
 void upgrader_choose_program(struct node *n);
 /* Replaces the old programs that an upgrade has left. */

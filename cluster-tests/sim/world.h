@@ -90,7 +90,7 @@ struct node {
     uint64_t snapshot_index; /* the newest snapshot that this read replica has installed */
 
     /* The state of the node's process. */
-    bool old_program;         /* the process supports only cluster version 1 */
+    bool old_program;         /* the process supports only upgrader_old_version() */
     uint32_t cluster_version; /* the node's version when last checked; 0: not checked yet */
     bool up;
     bool losing_power; /* a power failure is under way: the disk has stopped, or soon will */
@@ -141,10 +141,11 @@ struct client;
 
 /* What happens to the cluster version. */
 enum world_versions {
-    WORLD_SCENE,   /* starts at 1; the test sets node.old_program, and may finalize */
-    WORLD_NEWEST,  /* starts at the highest version */
-    WORLD_MIXED,   /* stays at 1, and each node start picks the old or new binary */
-    WORLD_UPGRADE, /* as MIXED at first; then the nodes are upgraded and it is finalized */
+    WORLD_SCENE,     /* starts at the lowest served version; the test sets node.old_program */
+    WORLD_NEWEST,    /* starts at the highest version */
+    WORLD_MIXED,     /* stays at the lowest, and each node start picks the old or new binary */
+    WORLD_UPGRADE,   /* as MIXED at first; then the nodes are upgraded and it is finalized */
+    WORLD_MIGRATION, /* as UPGRADE, but from programs of a version that is not served any more */
 };
 
 struct world_options {

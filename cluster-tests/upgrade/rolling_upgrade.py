@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""The steps that the upgrades from releases 0.4.0 to 0.6.0 share."""
+"""The steps of a rolling upgrade that no release changes."""
 
 import contextlib
 import shutil
@@ -24,33 +24,6 @@ CREATE DATABASE factory;
 ALTER SYSTEM SET archive_mode = on;
 """
 BUCKETS = "SELECT * FROM daily ORDER BY 1; SELECT * FROM spreads ORDER BY 1"
-SETTINGS = {"ts.scrub.period": "1d", "ts.manifest.page_size": "1KiB", "ts.checkpoint.keep": "1h",
-            "ts.checkpoint.keep_size": "1GiB", "ts.series.retire_after": "2d",
-            "ts.series.retire_interval": "10s", "ts.series.retire_min_count": "100"}
-VERSION_5_FEATURES = [
-    *(f"SET CLUSTER SETTING {name} = '{value}'" for name, value in SETTINGS.items()),
-    "ALTER DATABASE plant SET max_series = 1000000",
-    "ALTER DATABASE plant SET separate_policies = on",
-    "ALTER DATABASE plant SET max_statement_memory = '64MB'",
-    "ALTER DATABASE factory KEEP ROWS FOR 90d, 1h FOR 5y",
-    "SHOW CHECKPOINTS",
-    "RESTORE TABLE sites AS earlier FROM BACKUP 'nodelocal://1/b'",
-    "CREATE ALERT busy EVERY 30s AS SELECT max(visits) AS value FROM sites",
-    "CREATE VIEW sample AS SELECT * FROM sites TABLESAMPLE BERNOULLI (50)",
-    "CREATE VIEW places AS SELECT '(0,1)'::tid AS place",
-    "CREATE VIEW swing AS SELECT delta(gauge_agg(ts, kwh)) FROM meter",
-    "CREATE VIEW states AS SELECT * FROM into_values((SELECT state_agg(ts, 'on') FROM meter))",
-    "CREATE VIEW usage AS SELECT interpolated_delta(counter_agg(ts, kwh), min(ts), '1 year', "
-    "NULL, NULL) FROM meter",
-    "CREATE VIEW exported AS SELECT * FROM pg_export_snapshot()",
-    "CREATE VIEW losses AS SELECT * FROM tidemark_write_account",
-    "CREATE TABLE places_by_default (place text DEFAULT '(0,1)'::tid::text)",
-    "CREATE TABLE gauges AS SELECT gauge_agg(ts, kwh) FROM meter",
-    "CREATE MATERIALIZED VIEW swings AS "
-    "SELECT time_bucket('1 day', ts), gauge_agg(ts, kwh) FROM meter GROUP BY 1",
-]
-CONTINUOUS_QUERY = ("CREATE CONTINUOUS QUERY hourly ON plant BEGIN "
-                    "SELECT mean(v) INTO means FROM air GROUP BY time(1h) END")
 
 
 class RollingUpgrade(unittest.TestCase):
@@ -107,10 +80,6 @@ class RollingUpgrade(unittest.TestCase):
             self.assertEqual(c.psql(self.queries, node), self.answers)
             self.assertEqual(c.psql("SELECT visits FROM sites", node), str(self.change_count))
         self.assertEqual(c.version(), version)
-
-    def use_version_5(self):
-        self.cluster.psql(";".join([*VERSION_5_FEATURES, "SELECT accept_clock()"]))
-        self.assertNotIn("error", self.influxql(CONTINUOUS_QUERY, 0))
 
     def restart(self, node, programs):
         self.cluster.restart(node, programs)

@@ -14,7 +14,7 @@ from harness import WAIT_SECONDS, own_network, take_programs
 from harness.upgrade_cluster import Load, UpgradeCluster, released, rewrite_parts
 from rolling_upgrade import RollingUpgrade
 
-OLD = released("0.6.0")  # its build may need the network
+OLD = released()  # its build may need the network
 own_network.enter()
 NEW = take_programs()
 VERSION = 6

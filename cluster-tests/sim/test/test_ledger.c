@@ -36,10 +36,3 @@ TEST(ledger, w2_a_transaction_over_two_tables_is_never_seen_in_part)
     EXPECT(dies(play, &options, text));
     EXPECT_CONTAINS(text, "shows a part of a transaction");
 }
-
-TEST(ledger, no_transaction_commits_at_cluster_version_1)
-{
-    struct world_options options = {
-        .versions = WORLD_SCENE, .seed = 1, .calm = true, .transactions = true};
-    EXPECT_UINT(run_ledger(&options).transactions, 0);
-}

@@ -141,23 +141,6 @@ TEST(read_replicas, b6_promoting_removes_the_mark_in_a_step_of_its_own)
     world_destroy(w);
 }
 
-TEST(read_replicas, the_mark_needs_cluster_version_4)
-{
-    struct world *w = open_world((struct world_options){.versions = WORLD_SCENE});
-    struct ask a;
-    run_until_role(w, &w->nodes[0], SERVER_SPARE);
-    world_run_for(w, WORLD_SECOND);
-    EXPECT_ERR(ask_for(w, MEMBER_MARK, &w->nodes[0], &a), ERR_STATE);
-    EXPECT_CONTAINS(a.text, "a read replica needs cluster version 4");
-    EXPECT(has_role(w, &w->nodes[0], SERVER_SPARE));
-    a = (struct ask){.request = {.done = on_answer}};
-    member_finalize(member_that_leads(w), &a.request);
-    await(w, &a);
-    EXPECT_OK(a.code);
-    wait_for_replica(w);
-    world_destroy(w);
-}
-
 TEST(read_replicas, a_replica_without_a_leader_is_not_healthy)
 {
     struct world *w = open_with_replica(3);

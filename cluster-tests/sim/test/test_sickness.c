@@ -43,10 +43,10 @@ static void expect_rule_needed(unsigned base, unsigned rule, struct episode e, c
     }
 }
 
-/* Without reports, as beside nodes of release 0.5.0, no transfer begins. */
+/* The rule shows only if no transfer begins. */
 TEST(sickness, h2_a_stalled_leader_steps_down)
 {
-    expect_rule_needed(HEALTH_WEAKEN_REPORTS, HEALTH_WEAKEN_STEP_DOWN,
+    expect_rule_needed(HEALTH_WEAKEN_HANDOVER, HEALTH_WEAKEN_STEP_DOWN,
                        (struct episode){.kind = SICK_LOG_STALL}, "waits for over a second");
 }
 

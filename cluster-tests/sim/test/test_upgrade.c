@@ -57,7 +57,7 @@ static struct node *finalize_without_one(struct world *w)
     struct ask a;
     struct node *away = follower_of(w);
     ask_to_finalize(w, &a);
-    EXPECT_UINT(storage_cluster_version(away->storage), 1);
+    EXPECT_UINT(storage_cluster_version(away->storage), CLUSTER_VERSION_MIN);
     node_crash(away, false);
     world_run_for(w, WORLD_SECOND);
     REQUIRE(a.done);
@@ -114,7 +114,7 @@ TEST(upgrade, a_node_that_returns_with_the_old_program_is_refused_and_keeps_its_
     struct member_status s = member_status(away->member);
     EXPECT_CONTAINS(s.message, "does not support cluster version 7");
     EXPECT_UINT(s.directory_id, id);
-    EXPECT_UINT(storage_cluster_version(away->storage), 1);
+    EXPECT_UINT(storage_cluster_version(away->storage), CLUSTER_VERSION_MIN);
     EXPECT_UINT(wal_index_last(storage_wal(away->storage, STORAGE_RAFT)), last);
     restart(away, false);
     EXPECT_UINT(member_status(away->member).directory_id, id);
@@ -136,7 +136,7 @@ TEST(upgrade, a_finalization_that_was_not_committed_can_be_repeated)
     world_run_for(w, 5 * WORLD_SECOND);
     REQUIRE(first.done);
     EXPECT(first.code != ERR_OK);
-    EXPECT_UINT(member_status(cut_off->member).cluster_version, 1);
+    EXPECT_UINT(member_status(cut_off->member).cluster_version, CLUSTER_VERSION_MIN);
     EXPECT_UINT(storage_cluster_version(cut_off->storage), CLUSTER_VERSION_MAX);
     EXPECT_OK(finalize(w, &again));
     end_at_newest_version(w);
