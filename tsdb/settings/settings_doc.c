@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "proto/cluster_version.h"
 #include "tsdb/settings/settings.h"
 
 static const char head[] =
@@ -55,7 +56,7 @@ static void put_settings(bool are_common, struct buf *out)
         if (s->restart) {
             buf_printf(out, "A change takes effect after a restart.\n");
         }
-        if (s->cluster_version > 0) {
+        if (s->cluster_version > CLUSTER_VERSION_MIN) {
             buf_printf(out, "It needs [cluster version](../upgrading.md) %u.\n",
                        (unsigned)s->cluster_version);
         }
