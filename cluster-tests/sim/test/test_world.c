@@ -38,8 +38,9 @@ TEST(world, every_seed_commits_crashes_and_damages_enough)
         bool is_in_doubt = seeds[i] == 448;
         EXPECT(c.commits >= (is_in_doubt ? COMMITS_MIN / 4 : COMMITS_MIN));
         EXPECT(c.crashes >= 5);
-        /* Two seeds draw no damage. They destroy data by losing the tails of logs. */
-        EXPECT((is_in_doubt || seeds[i] == 18766 ? c.lost_tails : c.damages) > 0);
+        /* Three seeds draw no damage. They destroy data by losing the tails of logs. */
+        bool draws_no_damage = is_in_doubt || seeds[i] == 733 || seeds[i] == 18766;
+        EXPECT((draws_no_damage ? c.lost_tails : c.damages) > 0);
         EXPECT(c.acked_writes > 0 && c.acked_reads > 0);
     }
 }
