@@ -7,8 +7,10 @@ of the machine affects both builds alike. The range of those changes shows the n
 """
 
 import argparse
+import collections
 import json
 import os
+import re
 import statistics
 import sys
 import tempfile
@@ -32,16 +34,39 @@ def run_rounds(trial: Trial, builds: list[str], rounds: int) -> list[list[Figure
     return results
 
 
+def align(figures: Figures) -> dict[tuple[str, str, int], tuple[str, float]]:
+    """The name of a case may hold a measured number, as in "backup of 326 MiB". So a figure is
+    known by its name without numbers, its unit, and its place among figures that share both."""
+    seen: collections.Counter[tuple[str, str]] = collections.Counter()
+    aligned = {}
+    for (case, unit), value in figures.items():
+        form = re.sub(r"\d[\d,.]*", "", case), unit
+        aligned[*form, seen[form]] = case, value
+        seen[form] += 1
+    return aligned
+
+
+def change_percent(ours: float, theirs: float) -> float:
+    """A rise from zero, as in a count of errors, counts as 100%."""
+    if theirs == 0:
+        return 0 if ours == 0 else 100
+    return 100 * (ours / theirs - 1)
+
+
 def compare(ours: list[Figures], theirs: list[Figures]) -> list[dict[str, Any]]:
-    """Leaves out figures that only one of the builds has."""
+    """Leaves out figures that the baseline lacks, but fails if we lack one that it has."""
+    rounds = [(align(a), align(b)) for a, b in zip(ours, theirs)]
+    for a, b in rounds:
+        if missing := [case for key, (case, _) in b.items() if key not in a]:
+            raise Failure(f"only the baseline has a figure for: {'; '.join(missing)}")
     lines = []
-    for key in ours[0]:
-        pairs = [(a[key], b[key]) for a, b in zip(ours, theirs) if key in a and b.get(key)]
+    for key, (case, _) in rounds[0][0].items():
+        pairs = [(a[key][1], b[key][1]) for a, b in rounds if key in b]
         if not pairs:
             continue
-        changes = [100 * (a / b - 1) for a, b in pairs]
+        changes = [change_percent(a, b) for a, b in pairs]
         lines.append({
-            "case": key[0],
+            "case": case,
             "unit": key[1],
             "ours": round(statistics.median(a for a, _ in pairs), 3),
             "baseline": round(statistics.median(b for _, b in pairs), 3),
@@ -78,11 +103,13 @@ def main() -> int:
     parser.add_argument("--rounds", type=int)
     parser.add_argument("--json", action="store_true")
     parser.add_argument("--quick", action="store_true")
+    parser.add_argument("--secure", action="store_true")
     options = parser.parse_args()
     rounds = options.rounds or (1 if options.quick else ROUNDS)
     try:
         with tempfile.TemporaryDirectory(prefix="tidemark-bench-") as inputs:
-            trial = prepare(options.name, options.builds[0], inputs, options.quick)
+            trial = prepare(options.name, options.builds[0], inputs, options.quick,
+                            options.secure)
             lines = compare(*run_rounds(trial, options.builds, rounds))
     except Failure as e:
         print(f"bench: could not measure: {e}", file=sys.stderr)

@@ -132,7 +132,8 @@ def complete_trial(name: str, quick: bool, *flags: str) -> Trial:
     script = os.path.join(os.path.dirname(__file__), f"{name}.py")
 
     def trial(programs: str, _folder: str) -> Figures:
-        command = [sys.executable, script, programs, "--json", *(["--quick"] if quick else [])]
+        command = [sys.executable, script, programs, "--json", "--rounds=1",
+                   *(["--quick"] if quick else [])]
         figures = map(json.loads, output_of([*command, *flags]).splitlines())
         return {(figure["case"], figure["unit"]): figure["ours"] for figure in figures}
 

@@ -40,6 +40,16 @@ class Baseline(unittest.TestCase):
         with self.assertRaises(baseline.Failure):
             baseline.compare([{RATE: 1}], [{}])
 
+    def test_a_figure_that_only_the_baseline_has_is_a_failure(self):
+        with self.assertRaisesRegex(baseline.Failure, "only the baseline has a figure for: read"):
+            baseline.compare([{RATE: 1}], [{RATE: 1, ("read", "1/s"): 1}])
+
+    def test_figures_that_are_zero_or_have_a_measured_name_are_compared(self):
+        ours = {("lost of 1,200", "rows"): 3, ("query 1", "ms"): 0, ("query 2", "ms"): 3}
+        theirs = {("lost of 900", "rows"): 0, ("query 1", "ms"): 0, ("query 2", "ms"): 2}
+        self.assertEqual([line["change_percent"] for line in baseline.compare([ours], [theirs])],
+                         [100, 0, 50])
+
     def test_the_side_without_a_fast_path_is_the_baseline(self):
         def trial(_programs, _folder):
             return {RATE: {"": 300, "repeats": 200}[os.environ[fast_paths.OFF]]}

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs scripts/release twice, compares the bytes, and uses its files in clean containers.
+"""Runs scripts/release-files twice, compares the bytes, and uses its files in clean containers.
 
     docker/test/test_release.py [--build DIR]
 
 The archive's container has none of the libraries that the archive carries, and no network.
 --build packages an existing build, which tests everything but the compiler's part.
-Exits with 77 where docker cannot be used, or where scripts/release makes no archive.
+Exits with 77 where docker cannot be used, or where scripts/release-files makes no archive.
 """
 
 import argparse
@@ -27,7 +27,7 @@ IMAGE = "debian:12-slim"
 
 
 def release(folder, options):
-    run([ROOT / "scripts/release", "--output", folder, *options], seconds=STEP_SECONDS)
+    run([ROOT / "scripts/release-files", "--output", folder, *options], seconds=STEP_SECONDS)
     (sums,) = folder.glob("*.sha256")
     run(["sha256sum", "--check", sums], cwd=folder)
     return sums.read_text()
@@ -70,7 +70,7 @@ def use_archive(c):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--build", help="as for scripts/release")
+    parser.add_argument("--build", help="as for scripts/release-files")
     parser.parse_args()
     if shutil.which("docker") is None or docker("info", check=False).returncode != 0:
         skip("there is no docker daemon")

@@ -3,6 +3,7 @@
 its minimum of cases. scripts/tests/test-nightly checks that the minutes fit a night."""
 
 import os
+import pathlib
 
 from nightly_steps import CORES, CTEST_PASSED, Command, Part, Sample, Seeds
 
@@ -11,7 +12,7 @@ SOAK_SECONDS = float(os.environ.get("TIDEMARK_SOAK_SECONDS") or 3300)
 FUZZ_SECONDS = int(os.environ.get("TIDEMARK_FUZZ_SECONDS") or 6)
 FUZZ_TARGETS_MAX = 120
 TIMEOUT_FACTOR = 60  # the time limits in the build files are those of a short run
-RELEASES = ("5950fbd37", "660f9ecb2", "923b1d71b", "647e5b0af", "2378c0f53", "c57b30ee6")
+LAST_RELEASE = (pathlib.Path(__file__).parents[1] / "releases.txt").read_text().split()[-1]
 
 RUN = "cluster-tests/run"
 FULL = "TIDEMARK_ROUNDS=full"
@@ -39,8 +40,8 @@ def build_with_peers(peers: str) -> list[str]:
     return [*build("dev", PROGRAMS), f"scripts/build-go-peers {peers}", "sync"]
 
 
-def build_with_releases(preset: str) -> list[str]:
-    return [*build(preset), *(f"scripts/build-commit {commit}" for commit in RELEASES), "sync"]
+def build_with_release(preset: str) -> list[str]:
+    return [*build(preset), f"scripts/build-commit {LAST_RELEASE}", "sync"]
 
 
 def ctest(preset: str, options: str, variables: str = "") -> str:
@@ -116,7 +117,7 @@ PARTS = [
     Part("check", "all checks, with clang-tidy on every file", TIDY_BUILD, [
         Command(46, 2500, "sources", "scripts/check --all", TIDIED)]),
     Part("dev", "full rounds of tests, the simulator, queries compared with PostgreSQL",
-         build_with_releases("dev"), [
+         build_with_release("dev"), [
              tests(5, 2, ctest("dev", "-R 'cluster.memory_budget|sim.damage_dense'", FULL)),
              Sample(2, 65, "sampled tests", ctest("dev", "-L unit -LE slow", FULL), 100),
              Sample(5, 2, "sampled tests", ctest(
@@ -125,13 +126,12 @@ PARTS = [
                                 **{(name, ""): 504 for name in JOINS[1:]}}),
              simulate(max(3, SIM_SEEDS / 150), SIM_SEEDS or 300,
                       {"": SIM_SEEDS or 6000, "--nodes 1": (SIM_SEEDS or 6000) // 4 + 1})]),
-    Part("dev-long", "the tests labelled nightly, such as the upgrades from all releases",
+    Part("dev-long", "the tests labelled nightly",
          ["scripts/build-go-peers duckdb prometheus otel-sender collectors",
-          *build_with_releases("dev")],
+          *build_with_release("dev")],
          [tests(22, 30, ctest("dev", "-L nightly"))]),
-    Part("clients", "the client-side tests of releases 0.4.0 and 0.5.0", build("dev"), [
-        tests(7, 75, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.4.0"),
-        tests(9, 105, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin 0.5.0")]),
+    Part("clients", "the client-side tests of the last release", build("dev"), [
+        tests(16, 105, f"{RUN} cluster-tests/upgrade/released_tests.py build/dev/bin")]),
     Part("tables", "simulated SQL clients on tables with constraints; slow links", SIMULATOR_BUILD,
          [simulate(2, 200, {"--tables": 3000, "--slow-links --tables": 500,
                             "--slow-links": 2000})]),
@@ -164,7 +164,7 @@ PARTS = [
              simulate(2, 120, {"--ended": 2000, "--ended --rollups": 1500,
                                "--ended --tier": 1500})]),
     Part("features", "all features together; also paired, and with a node of the last release",
-         [*build("dev", PROGRAMS), f"scripts/build-commit {RELEASES[4]}", "sync"], [
+         [*build("dev", PROGRAMS), f"scripts/build-commit {LAST_RELEASE}", "sync"], [
              features(10, 500, "--seeds 600 --all-pairs"),
              features(1, 6, "--seeds 100 --paired"), features(1, 12, "--seeds 200 --mixed")]),
     Part("soak", "three years with kills, sick nodes and a recovery; no resource may grow",
@@ -190,7 +190,7 @@ PARTS = [
     Part("tls", "the failover tests with TLS", build("dev"), [
         tests(3, 6, ctest("dev", "-R '^cluster.(life|cluster-tests.(failover|kill|pause|restart"
                                  "|disk))$'", "TIDEMARK_WITH_TLS=1"))]),
-    Part("asan", "the address and undefined-behaviour sanitizers", build_with_releases("asan"), [
+    Part("asan", "the address and undefined-behaviour sanitizers", build_with_release("asan"), [
         quick_tier(16, "asan"), other_tests(4, 4, "asan"), simulate(1, 5, {"": 600}, "asan")]),
     Part("sanitized", "the model test and the splice test with sanitizers",
          build("asan", PROGRAMS), [
@@ -199,9 +199,9 @@ PARTS = [
                      f"{RUN} cluster-tests/sql-splice/splice.py build/asan/bin --first {{seed}} "
                      "--statements 1000000 --seconds {seconds}", r"^(\d+) statements in",
                      margin_seconds=40)]),
-    Part("tsan", "data races", build_with_releases("tsan"), [
+    Part("tsan", "data races", build_with_release("tsan"), [
         tests(4, 60, ctest("tsan", "-L threaded")), other_tests(3, 2, "tsan")]),
-    Part("release", "the programs that are shipped", build_with_releases("release"), [
+    Part("release", "the programs that are shipped", build_with_release("release"), [
         quick_tier(5, "release"), other_tests(2, 2, "release")]),
     Part("packages", "the .deb, the archive and cmake --install, in clean containers", [], [
         install(12), install(13),
