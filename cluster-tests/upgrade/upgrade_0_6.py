@@ -119,5 +119,32 @@ class Upgrade(RollingUpgrade):
         self.assertEqual(self.load.failures, [])
 
 
+class ClusterWithSpare(UpgradeCluster):
+    def peer_flags(self, i):
+        return [f"--peers={','.join(self.peers[:max(3, i + 1)])}"]
+
+    def start_all(self):
+        for node in range(3):
+            self.start(node)
+        self.await_leader()
+        self.start(3)
+        self.wait("a spare", lambda: self.nodes().get("n4", {}).get("kind") == "spare")
+        self.programs = self.new
+
+
+class Spare(unittest.TestCase):
+    def test_a_spare_needs_no_migration(self):
+        """It has received no entry, so its directory is still at cluster version 1."""
+        with ClusterWithSpare(OLD, NEW, 4) as c:
+            for node in reversed(range(4)):
+                c.restart(node, NEW)
+            c.wait("the finalization",
+                   lambda: c.run("upgrade", "finalize", "--yes", check=False).returncode == 0)
+            c.restart(3, NEW)
+            c.run("--timeout=60s", "node", "promote", "n4")
+            c.wait("the spare's data", lambda: c.nodes()["n4"].get("applied_index"))
+            self.assertEqual(c.version(), 7)
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -145,6 +145,9 @@ MUST_CHECK enum err_code storage_put_hard(struct storage *s, const struct hard_s
 /* Any thread. The cluster version that a program must support to open the directory. It is ahead
  * of the replicated state while the entry that raises the version is logged and not applied. */
 uint32_t storage_cluster_version(const struct storage *s);
+/* Whether the node has joined a cluster but has received nothing of its log, as a spare. Then it has
+ * no data, whatever its cluster version is. */
+bool storage_awaits_log(const struct hard_state *hard, const struct control *control);
 /* Raises the directory's required cluster version durably, if it is lower. Call it before the
  * directory gets a log entry or a checkpoint of that version, so that an older program never reads
  * one. */

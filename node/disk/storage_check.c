@@ -53,6 +53,12 @@ static enum err_code check_level(const struct storage *s, enum wal_level named,
     return ERR_OK;
 }
 
+bool storage_awaits_log(const struct hard_state *hard, const struct control *control)
+{
+    return control->era_count == 1 && control_log(control) == CONTROL_LOG_RAFT &&
+           hard->bootstrap.index == 0 && hard->pending.index == 0 && hard->committed.index == 0;
+}
+
 static enum err_code check_version(const struct storage *s, struct err *e)
 {
     uint32_t version = 0;
@@ -73,7 +79,8 @@ static enum err_code check_files(struct storage *s, const struct storage_options
                                  const struct hard_state *hard, const struct control *control,
                                  struct err *e)
 {
-    enum err_code code = o->upgrades_data ? ERR_OK : check_version(s, e);
+    bool may_be_old = o->upgrades_data || storage_awaits_log(hard, control);
+    enum err_code code = may_be_old ? ERR_OK : check_version(s, e);
     if (code == ERR_OK) {
         code = storage_check_moments(s, hard, control, &s->has_outdated_log, e);
     }

@@ -43,8 +43,13 @@ void member_upgrade_applied(struct member *m, uint32_t version)
                  m->upgrade.version, version);
     }
     m->upgrade.version = version;
-    /* The directory's version is lower only if an older release has logged the upgrade entry and
-     * then stopped at it. */
+    /* A spare of an older release is marked like a new node, before it gets the first entries. */
+    if (storage_awaits_log(member_hard(m), member_control(m)) &&
+        version < m->options.cluster_version_min) {
+        version = m->options.cluster_version_min;
+    }
+    /* Any other directory's version is lower only if an older release has logged the upgrade entry
+     * and then stopped at it. */
     if (version > storage_cluster_version(m->storage)) {
         struct mark_job *j = mem_zalloc(sizeof *j);
         j->member = m;

@@ -23,8 +23,8 @@
 #include "node/member/member.h"
 
 #define MEMBER_MIGRATION_TEXT                                                                      \
-    "the data is older than cluster version 6, and is converted once a majority of the nodes "     \
-    "runs with --upgrade-data"
+    "the data is older than cluster version 6, and is converted once a node with --upgrade-data "  \
+    "leads: start a majority with that option"
 
 struct member_upgrade {
     uint32_t version; /* the cluster version in the applied state; 0: the state is not open yet */
