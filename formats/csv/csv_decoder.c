@@ -180,6 +180,19 @@ static enum err_code convert(struct csv_decoder *d, bool is_last, struct bytes *
         *text = rest;
         return ERR_OK;
     }
+    if (!d->started) {
+        struct bytes start = rest;
+        if (rest.size < CHARACTER_SIZE_MAX && !is_last) {
+            return ERR_OK;
+        }
+        if (utf8_take_mark(&start)) {
+            return err_set(e, ERR_INVALID,
+                           "the file begins with the byte order mark of UTF-8, so it is not %.40s: "
+                           "leave out %s",
+                           d->encoding, d->option);
+        }
+        d->started = true;
+    }
     if (d->charset == NULL && csv_charset_open(d->encoding, "UTF-8", &d->charset, e) != ERR_OK) {
         return ERR_INVALID;
     }

@@ -21,9 +21,7 @@ static enum err_code check_text_form(struct sql_stored_type column, struct bytes
                                      struct io *io, struct err *e)
 {
     if (!utf8_is_valid(text)) {
-        return err_set(e, ERR_INVALID,
-                       "it is not UTF-8, but probably in " UTF8_CODE_PAGES
-                       ": send UTF-8, or name the encoding with the parameter encoding");
+        return err_set(e, ERR_INVALID, UTF8_REFUSAL);
     }
     const struct sql_settings settings = {.io = io};
     struct sql_context context;

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mem.h"
+#include "base/utf8.h"
 #include "ingest/lines/line_account.h"
 #include "ingest/lines/line_fields.h"
 #include "ingest/lines/line_series.h"
@@ -463,6 +464,11 @@ static enum err_code check_database(const struct line_batch *b, struct err *e)
 size_t line_batch_count_refused(struct line_reader *r, struct err *e)
 {
     size_t more = r->why == NULL ? 0 : line_swallowed(r);
+    /* In some code pages, the second byte of a character can look like a backslash. */
+    if (r->why != NULL &&
+        !utf8_is_valid(bytes_of(r->series.data, (size_t)(line_end(r) - r->series.data)))) {
+        (void)err_set(e, ERR_INVALID, UTF8_REFUSAL);
+    }
     if (more > 0) {
         (void)err_wrap(e, "with %zu lines after it (a quote may be missing)", more);
     }

@@ -74,9 +74,7 @@ static enum err_code check_text(enum value_type type, uint32_t size_max, struct 
     }
     return value_kind(type) == VALUE_KIND_BYTES || utf8_is_valid(text)
                ? ERR_OK
-               : err_set(e, ERR_INVALID,
-                         "it is not UTF-8, but probably in " UTF8_CODE_PAGES
-                         ": send UTF-8, or use tidemark import --encoding");
+               : err_set(e, ERR_INVALID, UTF8_REFUSAL);
 }
 
 bool line_value_matches(enum value_type type, const struct line_field *f)

@@ -189,6 +189,7 @@ TEST(line_batch, a_table_with_rules_of_its_own_is_obeyed)
         {"strict,host=a must=1i,f=1e39", "field \"f\": it is outside the range"},
         {"strict,host=a must=1i,s=\"abcd\"", "field \"s\": it has 4 bytes, at most 3"},
         {"strict,host=a must=1i,s=\"\xff\"", "field \"s\": it is not UTF-8"},
+        {"strict,host=a must=1i,s=\"\x83\\\"", "it is not UTF-8"}, /* Shift-JIS */
         {"strict,host=a must=18446744073709551615u", "field \"must\": it is outside the range"},
         {"strict,host=a must=1i 1700000000000000001", "more digits than the table's precision"},
     };

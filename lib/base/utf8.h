@@ -19,6 +19,9 @@ size_t utf8_count(struct bytes text);
 
 /* The likely cause, for a message about a text that is not UTF-8. */
 #define UTF8_CODE_PAGES "a code page such as windows-1252 or windows-1250"
+#define UTF8_REFUSAL                                                                               \
+    "it is not UTF-8, but probably in " UTF8_CODE_PAGES ": send UTF-8, or name the encoding in "   \
+    "tidemark import --encoding, or in the parameter encoding of /api/v1"
 
 /* For messages: the kind of UTF-16 or UTF-32 that the first four bytes suggest, or NULL. */
 const char *utf8_suspect_wide(struct bytes start);

@@ -6,6 +6,7 @@
 
 #include "base/suggestion.h"
 #include "base/text/json_text.h"
+#include "base/utf8.h"
 #include "ingest/csv/csv_records.h"
 #include "node/ingest/ingest.h"
 #include "node/ingest/json_points.h"
@@ -298,12 +299,16 @@ static enum err_code check_format(struct bytes body, struct err *e)
         [DATA_FORMAT_PARQUET] = ("the body is Parquet, which Tidemark does not read: convert it to "
                                  "JSON lines"),
         [DATA_FORMAT_GZIP] = "the body is compressed: add the header Content-Encoding: gzip",
-        [DATA_FORMAT_UTF16] = "the body is not UTF-8, but probably UTF-16: add encoding=utf-16",
     };
     if (body.size == 0) {
         return err_set(e, ERR_INVALID, "the body is empty: send an object, an array or JSON lines");
     }
-    const char *text = advice[data_format_guess(body)];
+    enum data_format format = data_format_guess(body);
+    if (format == DATA_FORMAT_UTF16) {
+        return err_set(e, ERR_INVALID, "the body is not UTF-8: add encoding=%s",
+                       utf8_suspect_wide(body));
+    }
+    const char *text = advice[format];
     return text == NULL ? ERR_OK : err_set(e, ERR_INVALID, "%s", text);
 }
 

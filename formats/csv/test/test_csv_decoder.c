@@ -85,6 +85,8 @@ TEST(csv_decoder, a_code_page_is_never_guessed)
     EXPECT_CONTAINS(READ(file, .encoding = "windows-1250")->rows, "|Łódź\n");
     EXPECT_CONTAINS(READ("ts,s\n1,\xe9", 0)->rows, "--encoding");
     EXPECT_CONTAINS(READ("ts,s\n1,\xe9\n", .encoding = "utf-8")->rows, "|\xe9\n");
+    EXPECT_CONTAINS(READ("\xef\xbb\xbfts,s\n1,a\n", .encoding = "windows-1252")->rows,
+                    "the byte order mark of UTF-8, so it is not windows-1252");
     /* iconv holds this last letter back, because a combining mark may follow. */
     EXPECT_CONTAINS(READ("ts,s\n1,a", .encoding = "windows-1258")->rows, "|a\n");
 }

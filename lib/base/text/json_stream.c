@@ -329,9 +329,12 @@ static void describe_fault(struct json_stream s, const struct parser *p, size_t 
     } else if (at > end || at == s.text.size) {
         (void)err_set(e, ERR_INVALID, "invalid JSON: the record ends before its closing }");
     } else {
+        /* In some code pages, the second byte of a character can look like a backslash. */
+        bool is_text = utf8_is_valid(bytes_of(s.text.data + s.at, at - s.at));
         advance(&s, at);
         (void)err_set(e, ERR_INVALID, "invalid JSON at line %" PRIu64 ", column %zu: expected %s%s",
-                      s.line, at - s.line_start + 1, p->expected, advice_for(p));
+                      s.line, at - s.line_start + 1, p->expected,
+                      is_text ? advice_for(p) : "; " UTF8_REFUSAL);
     }
 }
 
