@@ -4,12 +4,12 @@
 option_sources.py PROGRAMS
 """
 
-import pathlib
 import subprocess
 import tempfile
 import unittest
+from unittest import mock
 
-from harness import WAIT_SECONDS, SqlCluster, take_programs
+from harness import WAIT_SECONDS, take_programs
 
 PROGRAMS = take_programs()
 
@@ -36,12 +36,9 @@ class Sources(unittest.TestCase):
         for key in "max_wal_size", "ts.dedup.rule":
             self.assertIn(f"SET CLUSTER SETTING {key}", print_config(f"{key} = 'x'"))
 
-    def test_a_cluster_setting_in_a_variable_is_logged(self):
-        node = SqlCluster(PROGRAMS)
-        node.variables[0] = {"TIDEMARK_MAX_WAL_SIZE": "3GiB"}
-        with node:
-            self.assertRegex(pathlib.Path(node.log(0)).read_text(),
-                             "variable-ignored.*SET CLUSTER SETTING max_wal_size")
+    def test_a_cluster_setting_in_a_variable_names_its_statement(self):
+        with mock.patch.dict("os.environ", TIDEMARK_MAX_WAL_SIZE="3GiB"):
+            self.assertIn("SET CLUSTER SETTING max_wal_size", print_config(""))
 
 
 if __name__ == "__main__":
