@@ -35,10 +35,9 @@ TEST(json_stream, objects_arrays_and_lines_are_records)
 
 TEST(json_stream, a_bad_record_takes_no_other_with_it)
 {
-    expect_split(
-        bytes_str("{\"v\":\"\x95\\\x8e\"}"),
-        /* Shift-JIS */ "1!invalid JSON at line 1, column 9: expected an escape; " UTF8_REFUSAL
-                        "|");
+    expect_split(bytes_str("{\"v\":\"\x95\\\x8e\"}"),
+                 /* Shift-JIS */ "1!invalid JSON at line 1, column 8: expected an escape such as "
+                                 "\\\\ or \\n; " UTF8_REFUSAL "|");
     expect_split(bytes_str("[{\"v\":NaN,\"o\":{}},7,{}]"),
                  "1!invalid JSON at line 1, column 7: expected a value; NaN is not JSON: send null|"
                  "1!invalid JSON at line 1, column 19: expected an object, such as {\"value\": 1}|"
