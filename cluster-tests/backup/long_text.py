@@ -8,7 +8,6 @@ import contextlib
 import os
 import pathlib
 import signal
-import struct
 import unittest
 
 from harness import SqlCluster, cloud_mock, s3_server, take_programs
@@ -39,14 +38,13 @@ class LongText(unittest.TestCase):
             PROGRAMS, PROGRAMS, flags=["--object-store=s3://cold"]))
         self.wanted = self.cluster.psql(DIGEST.format(f"{ROWS} WHERE i % 3 > 0"))
 
-    def parts(self, version):
-        """The first node's parts of that format version, with their bytes."""
+    def parts(self):
+        """The first node's parts, with their bytes, except those that the vacuum has replaced."""
         found = {}
         for path in pathlib.Path(self.cluster.data(0), "tsdb").glob("part-*"):
             with contextlib.suppress(FileNotFoundError):
-                content = path.read_bytes()
-                if struct.unpack_from("<H", content, 4) == (version,):
-                    found[path] = content
+                if path not in self.replaced:
+                    found[path] = path.read_bytes()
         return found
 
     def check_rows(self, cluster):
@@ -57,6 +55,7 @@ class LongText(unittest.TestCase):
         c = self.cluster
         c.psql(f"SET CLUSTER SETTING autovacuum = 'off'; {TABLE}")
         c.psql(f"INSERT INTO hits {ROWS}; CHECKPOINT; DELETE FROM hits WHERE c1 = 0")
+        self.replaced = set(pathlib.Path(c.data(0), "tsdb").glob("part-*"))
         c.psql("VACUUM FULL")
         self.check_rows(c)
         c.check_agreement()
@@ -71,7 +70,7 @@ class LongText(unittest.TestCase):
     def repair(self):
         """Corrupts the parts of the first node, which is down."""
         c = self.cluster
-        intact = self.parts(7)
+        intact = self.parts()
         self.assertTrue(intact)
         for path, content in intact.items():
             corrupt = bytearray(content)
@@ -81,7 +80,7 @@ class LongText(unittest.TestCase):
 
         def is_repaired():
             c.http_sql(DIGEST.format("TABLE hits"), 0)  # a read finds the corruption
-            return self.parts(7) == intact
+            return self.parts() == intact
 
         c.wait("the repair", is_repaired)
 
