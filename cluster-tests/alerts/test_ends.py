@@ -314,7 +314,7 @@ class Moves(AlertCase):
         self.message("a", "resolved")
 
     def test_a_changed_copy_goes_on_with_the_timers_and_the_failure(self):
-        self.begin(speed=100)
+        self.begin(speed=20)  # the copy has 3 s to take over the alerts
         self.load("f", before="RECORD first AS PROMQL '1', ")
         self.shown("SHOW RULES", name="first", state="ok")
         self.check("f")
