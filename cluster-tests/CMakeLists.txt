@@ -15,7 +15,7 @@ include(harness/ClusterTests.cmake)
 
 # Failover. The tests labelled cluster-core are in the quick tier. "-L cluster" finds them too.
 cluster_c_test(cluster-tests.failover failover/failover.c SERIAL LABELS cluster-core measured)
-cluster_c_test(cluster-tests.kill failover/kill.c SERIAL LABELS cluster-core measured)
+cluster_c_test(cluster-tests.kill failover/kill.c SERIAL LABELS cluster measured)
 cluster_c_test(life failover/life.c BUSY LONG LABELS cluster-core)
 foreach(name pause disk restart settings levels members)
     cluster_c_test(cluster-tests.${name} failover/${name}.c SERIAL LABELS cluster measured)

@@ -48,14 +48,19 @@ def affected_by(tree: Tree, files: list[File]) -> set[str]:
     return affected | RUN_PROGRAMS
 
 
-def main() -> None:
-    tree = Tree(pathlib.Path(__file__).parents[2])
+def changed_since_base(tree: Tree) -> list[File]:
+    """Leaves out the files that no test depends on."""
     base = os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree)
     paths = changed_files(tree, base) if base else set(tree.by_path)
     if tree.findings:
         raise SystemExit(str(tree.findings[0]))
-    affected = affected_by(tree, [file for file in tree.files if file.path in paths
-                                  and file.suffix != ".md" and file.path != "scripts/passed.txt"])
+    return [file for file in tree.files if file.path in paths
+            and file.suffix != ".md" and file.path != "scripts/passed.txt"]
+
+
+def main() -> None:
+    tree = Tree(pathlib.Path(__file__).parents[2])
+    affected = affected_by(tree, changed_since_base(tree))
     folders = {file.room: file.room_folder for file in tree.c_files()}
     print(*sorted(f"{folders[name]}/all" for name in affected if name in folders))
     print(*sorted(set(folders) - affected), sep="|")

@@ -6,6 +6,7 @@ failure, and so does a test whose program could not be started.
 """
 
 import argparse
+import os
 import re
 import sys
 from typing import NamedTuple
@@ -53,6 +54,16 @@ def print_details(results: list[Result]) -> None:
         print(f"skipped: {result.name}: {reason[1] if reason else ''}")
 
 
+def print_times(results: list[Result]) -> None:
+    print("# SPDX-License-Identifier: Apache-2.0",
+          "# The seconds of each test that takes more than one, in the dev build, beside the other",
+          f"# tests of its tier on {len(os.sched_getaffinity(0))} cores. "
+          ".ci/full writes this file to build/: copy it from there.", sep="\n")
+    for result in sorted(results):
+        if result.outcome == "passed" and round(result.seconds) > 1:
+            print(f"{result.seconds:4.0f} {result.name}")
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("files", nargs="+")
@@ -60,9 +71,14 @@ def main() -> int:
                         help="also print the output of failed tests and the reasons for skips")
     parser.add_argument("--failed", action="append", default=[], metavar="NAME",
                         help="a failed step that is not a ctest test")
+    parser.add_argument("--times", action="store_true",
+                        help="print only the table of scripts/test-times.txt")
     options = parser.parse_args()
     results = [result for path in options.files for result in read_results(path)]
     results += [Result(name, "failed", 0, "") for name in options.failed]
+    if options.times:
+        print_times(results)
+        return 0
     if options.details:
         print_details(results)
     failed = [result.name for result in results if result.outcome == "failed"]

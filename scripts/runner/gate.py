@@ -1,0 +1,95 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Chooses the tests of .ci/run, for scripts/test --tier gate.
+
+    gate.py BUILD [--whole-quick-tier]
+
+Prints their numbers in the form that ctest -I takes. For the changes since the base commit of
+scripts/check, these are:
+
+- the quick tier of the affected components,
+- the tests that scripts/gate.txt names for the changed folders, and
+- the tests of a changed test file, as far as they fit the time of a row.
+"""
+
+import json
+import pathlib
+import re
+import subprocess
+import sys
+from typing import NamedTuple
+
+from affected import affected_by, changed_since_base
+from check_gate import ROW_SECONDS_MAX, TABLE, folder_of, read_rows, read_times
+from check_tree import File, Tree
+
+NOT_QUICK = {"cluster", "check", "slow", "nightly", "sanitized"}
+NEVER = {"nightly", "sanitized"}
+COMPONENT = re.compile(r"(?:(?:unit|fuzz|scenario)\.)?([^.]+)")
+
+
+class Test(NamedTuple):
+    name: str
+    labels: set[str]
+    command: list[str]
+
+
+def list_tests(build: str) -> list[Test]:
+    """In the order of their numbers."""
+    listed = subprocess.check_output(["ctest", "--test-dir", build, "--show-only=json-v1"])
+    return [Test(test["name"], {label for found in test.get("properties", [])
+                                if found["name"] == "LABELS" for label in found["value"]},
+                 test.get("command", []))
+            for test in json.loads(listed)["tests"]]
+
+
+def quick_tests(tree: Tree, tests: list[Test], affected: set[str]) -> set[str]:
+    others = {file.room for file in tree.c_files()} - affected
+    return {test.name for test in tests
+            if not test.labels & NOT_QUICK and COMPONENT.findall(test.name)[0] not in others}
+
+
+def row_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
+    rows = read_rows(tree)
+    named = {name for row in rows.values() for name in row.tests}
+    if unknown := named - {test.name for test in tests}:
+        sys.exit(f"test: {TABLE} names tests that do not exist: {' '.join(sorted(unknown))}")
+    folders = {folder_of(file, rows) for file in files}
+    return {name for folder in folders & set(rows) for name in rows[folder].tests}
+
+
+def is_test_of(test: Test, file: File) -> bool:
+    """A script is an argument of the command, and so is the source of a unit test. Any other C test
+    is a program that has the name of its source."""
+    if file.room == "cluster-tests" and file.suffix == ".c":
+        return test.name.endswith(f".{file.stem}")
+    return any(word.endswith(f"/{file.path}") or word == file.name for word in test.command)
+
+
+def own_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
+    """The shortest come first. The time of a row is shared by all changed files."""
+    times = read_times(tree)
+    found = [test.name for test in tests if test.labels & NOT_QUICK and not test.labels & NEVER
+             and any(is_test_of(test, file) for file in files)]
+    chosen = set()
+    seconds = 0
+    for name in sorted(found, key=times.__getitem__):
+        seconds += times[name]
+        if seconds <= ROW_SECONDS_MAX:
+            chosen.add(name)
+    if left := sorted(set(found) - chosen):
+        print("changed, but left to .ci/full:", *left, file=sys.stderr)
+    return chosen
+
+
+def main(build: str, *options: str) -> None:
+    tree = Tree(pathlib.Path(__file__).parents[2])
+    tests = list_tests(build)
+    files = changed_since_base(tree)
+    affected = set(tree.rooms) if "--whole-quick-tier" in options else affected_by(tree, files)
+    names = (quick_tests(tree, tests, affected) | row_tests(tree, tests, files)
+             | own_tests(tree, tests, files))
+    print("0,0,0", *(n for n, test in enumerate(tests, 1) if test.name in names), sep=",")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
