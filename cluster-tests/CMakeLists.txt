@@ -54,6 +54,8 @@ cluster_python_test(full_disk operations/full_disk.py SKIP_CODE
     CLASSES ClusterStatements Space StalledNode)
 cluster_python_test(full_disk operations/full_disk.py SKIP_CODE LABELS nightly TIMEOUT 1800
     ENVIRONMENT TIDEMARK_ROUNDS=full CLASSES Statements ClusterSpace Log StalledFollower)
+cluster_python_test(full_disk.snapshot operations/full_disk.py SKIP_CODE
+    ARGS -k a_snapshot_that_does_not_fit)
 cluster_python_test(hung_nodes operations/hung_nodes.py CLASSES Clients Secured)
 cluster_python_test(sick_nodes operations/sick_nodes.py CLASSES AllDisks OneNode)
 cluster_python_test(recover operations/recover.py CLASSES Small Mistakes)

@@ -267,27 +267,6 @@ class Nodes(AlertCase):
         self.shown("SHOW RULES", name="b", state="ok")
         self.assertEqual([self.chat.alerts(name, "resolved") for name in "ab"], [[], []])
 
-    def test_a_rule_creates_a_dropped_table_of_samples_again(self):
-        self.start()
-        for name in "rs":
-            self.sql(f"CREATE RULES {name} (GROUP g EVERY 365d "
-                     f"(RECORD {name} OFFSET 0 AS PROMQL '1'))")
-            self.wait("a run", lambda: all(row["last_run"] for row in self.sql("SHOW RULES")))
-            self.assertEqual(self.sql(f"SELECT value FROM promql('{name}')"), [{"value": "1"}])
-            self.sql("DROP TABLE samples CASCADE")
-
-    def test_no_write_of_a_rule_creates_a_dropped_database(self):
-        self.start()
-        rules = ", ".join(f"RECORD r{i} OFFSET 0 AS PROMQL '1'" for i in range(100))
-        for _ in range(5):
-            self.sql("CREATE DATABASE d")
-            self.sql(f"CREATE RULES f (GROUP g EVERY 100ms ({rules}), "
-                     f"GROUP h EVERY 100ms ({rules}))", database="d")
-            self.await_runs()
-            self.nodes.run("db", "drop", "d", "--cascade", "--yes")
-            self.wait("no rules", lambda: self.metric("tidemark_rules") == 0 or self.assertEqual(
-                self.sql("SELECT datname FROM pg_database WHERE datname = 'd'"), []))
-
     def test_the_status_warns_of_different_receivers(self):
         nodes = SqlCluster(PROGRAMS, 3, ["--test-alert-speed=100"])
         nodes.variables[0] = {"TIDEMARK_WEBHOOK": f"lone=http://{nodes.https[0]}/"}

@@ -194,6 +194,17 @@ class Tables(unittest.TestCase):
         self.assertEqual(self.rows("TABLE t ORDER BY 1"),
                          [(-5, 1, 1), (DAY, 2, 2), (DAY * 1000, 3, 3)])
 
+    def test_a_taken_name_of_a_level_refuses_only_the_lines_of_its_table(self):
+        self.sql.execute(
+            f"ALTER DATABASE {self.database} KEEP ROWS FOR 30d, 1h FOR 60d, 1d FOREVER")
+        self.assertEqual(self.post("x@1h v=1"), (204, ""))
+        for number, lines in enumerate(("x v=1", "y@1d v=1\ny v=1", "z v=1\nz@1h v=1")):
+            with self.subTest(lines):
+                self.assertEqual(self.post(f"{lines}\nother,n={number} v=1")[0], 400)
+                self.assertEqual(self.rows(f"SELECT v FROM other WHERE n = '{number}'"), [(1,)])
+        self.sql.execute('ALTER TABLE "x@1h" RENAME TO hourly')
+        self.assertEqual(self.post("x v=1"), (204, ""))
+
     def test_the_zone_of_the_database_counts_but_not_its_limits(self):
         self.sql.execute("CREATE TABLE t (local timestamp, v int, zone text DEFAULT"
                          " current_setting('TimeZone'), slow text DEFAULT pg_sleep(0.02)::text)")

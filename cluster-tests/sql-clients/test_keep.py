@@ -254,19 +254,6 @@ class Keep(fixture.ClientTest):
         self.cluster.wait("the removal of the series", lambda: count_removed() > before)
         self.assert_rewrite_conflicts(connection)
 
-    def test_a_taken_name_of_a_level_refuses_only_the_lines_of_its_table(self):
-        def post(lines):
-            return web.post(self.cluster.https[self.node], f"/write?db={self.database}", lines)
-
-        self.query(f"ALTER DATABASE {self.database} {KEEP}")
-        post("x@1h v=1").check()
-        for number, lines in enumerate(("x v=1", "y@1d v=1\ny v=1", "z v=1\nz@1h v=1")):
-            with self.subTest(lines):
-                self.assertEqual(post(f"{lines}\nother,n={number} v=1").status, 400)
-                self.assertEqual(self.query(f"SELECT v FROM other WHERE n = '{number}'"), "1")
-        self.query('ALTER TABLE "x@1h" RENAME TO hourly')
-        post("x v=1").check()
-
 
 if __name__ == "__main__":
     fixture.main()

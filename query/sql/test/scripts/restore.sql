@@ -333,6 +333,10 @@ ${METERS} ;; \fill a ;; \fill b ;; CREATE VIEW v AS SELECT k FROM t
     ALTER DATABASE d SET ${quota} = ${enough} ;; \restore TABLE t ==> MATCH ^t...144.0$
 \needs max_tables | 1 | 2 ;; \needs max_columns | 5 | 6 ;; \needs max_series | 1 | 2
 
+\case a table with frozen buckets is rewritten at a full quota on series
+\history ;; ALTER DATABASE d SET max_series = 1 ;; ${REWRITE} ==> MAY WARN
+SELECT count(*) FROM hours ==> 72
+
 \case a frozen view comes back at a full quota on series
 ${METERS} ;; \fill a ;; ${VIEW} ;; \purge 1 ;; ALTER DATABASE d SET max_series = 1
 TABLE hours ORDER BY 1 ==> SAVE before ;; SELECT count(*) FROM hours ==> 72 ;; \mistake DROP MATERIALIZED VIEW hours
