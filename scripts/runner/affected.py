@@ -48,9 +48,14 @@ def affected_by(tree: Tree, files: list[File]) -> set[str]:
     return affected | RUN_PROGRAMS
 
 
+def base_commit(tree: Tree) -> str:
+    """Empty if there is none."""
+    return str(os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree))
+
+
 def changed_since_base(tree: Tree) -> list[File]:
     """Leaves out the files that no test depends on."""
-    base = os.environ.get("TIDEMARK_CHECK_BASE") or default_base(tree)
+    base = base_commit(tree)
     paths = changed_files(tree, base) if base else set(tree.by_path)
     if tree.findings:
         raise SystemExit(str(tree.findings[0]))

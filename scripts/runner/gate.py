@@ -8,7 +8,8 @@ scripts/check, these are:
 
 - the quick tier of the affected components,
 - the tests that scripts/gate.txt names for the changed folders, and
-- the tests of a changed test file, as far as they fit the time of a row.
+- as far as they fit the time of a row, the tests of changed test files, and those that were
+  committed together with the lines that the change replaces.
 """
 
 import json
@@ -18,13 +19,16 @@ import subprocess
 import sys
 from typing import NamedTuple
 
-from affected import affected_by, changed_since_base
+from affected import affected_by, base_commit, changed_since_base
 from check_gate import ROW_SECONDS_MAX, TABLE, folder_of, read_rows, read_times
 from check_tree import File, Tree
+from related import COMMIT_FILES_MAX
 
 NOT_QUICK = {"cluster", "check", "slow", "nightly", "sanitized"}
 NEVER = {"nightly", "sanitized"}
 COMPONENT = re.compile(r"(?:(?:unit|fuzz|scenario)\.)?([^.]+)")
+REPLACED_LINES = re.compile(r"^@@ -(\d+)(?:,([1-9]\d*))? ", re.MULTILINE)
+BLAMED_FILES_MAX = 20  # git blame takes up to a second, and a larger change reaches many rows
 
 
 class Test(NamedTuple):
@@ -65,8 +69,23 @@ def is_test_of(test: Test, file: File) -> bool:
     return any(word.endswith(f"/{file.path}") or word == file.name for word in test.command)
 
 
-def own_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
-    """The shortest come first. The time of a row is shared by all changed files."""
+def committed_with(tree: Tree, files: list[File]) -> list[File]:
+    """The files of the commits that wrote the replaced lines. A fix comes with its test."""
+    base = base_commit(tree)
+    commits = set()
+    for file in [file for file in files if file.is_c and base][:BLAMED_FILES_MAX]:
+        difference = tree.git("diff", "--unified=0", base, "--", file.path)
+        if ranges := [f"-L{first},+{count or 1}"
+                      for first, count in REPLACED_LINES.findall(difference)]:
+            blamed = tree.git("blame", "--incremental", *ranges, base, "--", file.path)
+            commits.update(re.findall(r"^[0-9a-f]{40}", blamed, re.MULTILINE))
+    listings = (tree.git("show", "--name-only", "--format=", commit).split() for commit in commits)
+    paths = {path for listing in listings if len(listing) <= COMMIT_FILES_MAX for path in listing}
+    return [file for file in tree.files if file.path in paths]
+
+
+def tests_that_fit(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
+    """The slow tests that those files hold, the shortest first."""
     times = read_times(tree)
     found = [test.name for test in tests if test.labels & NOT_QUICK and not test.labels & NEVER
              and any(is_test_of(test, file) for file in files)]
@@ -77,7 +96,7 @@ def own_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
         if seconds <= ROW_SECONDS_MAX:
             chosen.add(name)
     if left := sorted(set(found) - chosen):
-        print("changed, but left to .ci/full:", *left, file=sys.stderr)
+        print("related, but left to .ci/full:", *left, file=sys.stderr)
     return chosen
 
 
@@ -86,8 +105,9 @@ def main(build: str, *options: str) -> None:
     tests = list_tests(build)
     files = changed_since_base(tree)
     affected = set(tree.rooms) if "--whole-quick-tier" in options else affected_by(tree, files)
-    names = (quick_tests(tree, tests, affected) | row_tests(tree, tests, files)
-             | own_tests(tree, tests, files))
+    names = quick_tests(tree, tests, affected) | row_tests(tree, tests, files)
+    names |= tests_that_fit(tree, [test for test in tests if test.name not in names],
+                            files + committed_with(tree, files))
     print("0,0,0", *(n for n, test in enumerate(tests, 1) if test.name in names), sep=",")
 
 
