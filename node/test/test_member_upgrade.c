@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The cluster version on a single node. sim/test/test_upgrade.c has whole clusters. */
+#include "node/member/commit/member_propose.h"
 #include "node/member/membership/member_upgrade.h"
 
 #include <stdio.h>
