@@ -16,10 +16,35 @@ from harness import ROOT, take_programs
 from harness.upgrade_cluster import COMMIT, execute
 
 # C programs, and tests of the release's own pages, images, file formats and upgrades.
-EXCLUDED = (r"^cluster\.(cluster-tests|life|tls.failover|upgrade|docker|console|demo|"
+EXCLUDED = (r"^cluster\.(cluster-tests|life|tls.failover|upgrade|docker|console|demo|long-text|"
             r"manual.(readme|tutorial|metrics))")
 # The end of a file's path, a pattern and its replacement.
 DIFFERENCES = [
+    # No node serves below cluster version 6.
+    ("test_rules.py", "def test_rules_need_cluster_version_5", "def omitted_version_5"),
+    ("memory_budget.py", "def test_version_4_stores", "def omitted_version_4_stores"),
+    ("restore_rule.py", r"(?=class Version5)", '@unittest.skip("version 5")\n'),
+    # Profiles are read as AWS's tools read them.
+    ("cloud_credentials.py", ', "--strict-profiles"', ""),
+    ("cloud_credentials.py", "warning: the role_arn of the profile .default. is not assumed", ""),
+    # WriteJson takes the options.
+    ("json_tables.py", "WriteJsonWithOptions", "WriteJson"),
+    ("login_matrix.py", r'.*"WriteJsonWithOptions".*\n', ""),
+    # A cluster setting in a variable stops the start.
+    ("option_sources.py", "def test_a_cluster_setting_in_a_var", "def omitted_setting_in_a_var"),
+    # Privileges decide which names the metrics have, and no option does.
+    ("write_account.py", '"--metrics-names=off"', ""),
+    ("write_account.py", "def test_(?=the_metrics_name_no|metrics_can_hide)", "def omitted_"),
+    # Only the status warns of what --insecure leaves open.
+    ("test_login.py", r'.*"peer-port-open"\)\n', ""),
+    # An encoding must be named.
+    ("influx_writes.py", r"(?<=import_lines\(name, data)(?=\))",
+     ', *["--encoding=utf-16"] * (name == "windows")'),
+    ("sql_server.py", r"(?<=self.sql\()(?=str\(script\))", '"--encoding=utf-16", '),
+    # A standalone node starts at the level sync.
+    ("seeds.py", r'self.assertNotEqual\(self.status\(\)\["wal_level"\], 1\)', "pass"),
+    # A salvage that has dropped data is unhealthy until that is acknowledged.
+    ("backup.py", r"(?s)intact = set\(restored_rows.*?len\(intact\), 10\)", "pass"),
 ]
 
 
