@@ -6,7 +6,7 @@
 Prints their numbers in the form that ctest -I takes. For the changes since the base commit of
 scripts/check, these are:
 
-- the quick tier of the affected components,
+- the quick tier of the changed components, and the shorter tests of the others that they affect,
 - the tests that scripts/gate.txt names for the changed folders, and
 - as far as they fit the time of a row, the tests of changed test files, and those that were
   committed together with the lines that the change replaces.
@@ -25,6 +25,7 @@ from check_tree import File, Tree
 from related import COMMIT_FILES_MAX
 
 NOT_QUICK = {"cluster", "check", "slow", "nightly", "sanitized"}
+AFFECTED_SECONDS_MAX = 6
 NEVER = {"nightly", "sanitized"}
 COMPONENT = re.compile(r"(?:(?:unit|fuzz|scenario)\.)?([^.]+)")
 REPLACED_LINES = re.compile(r"^@@ -(\d+)(?:,([1-9]\d*))? ", re.MULTILINE)
@@ -46,10 +47,13 @@ def list_tests(build: str) -> list[Test]:
             for test in json.loads(listed)["tests"]]
 
 
-def quick_tests(tree: Tree, tests: list[Test], affected: set[str]) -> set[str]:
-    others = {file.room for file in tree.c_files()} - affected
-    return {test.name for test in tests
-            if not test.labels & NOT_QUICK and COMPONENT.findall(test.name)[0] not in others}
+def quick_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
+    times = read_times(tree)
+    unchanged = {file.room for file in tree.c_files()} - {file.room for file in files}
+    unaffected = unchanged - affected_by(tree, files)
+    return {test.name for test in tests if not test.labels & NOT_QUICK
+            and COMPONENT.findall(test.name)[0]
+            not in (unchanged if times[test.name] > AFFECTED_SECONDS_MAX else unaffected)}
 
 
 def row_tests(tree: Tree, tests: list[Test], files: list[File]) -> set[str]:
@@ -104,8 +108,8 @@ def main(build: str, *options: str) -> None:
     tree = Tree(pathlib.Path(__file__).parents[2])
     tests = list_tests(build)
     files = changed_since_base(tree)
-    affected = set(tree.rooms) if "--whole-quick-tier" in options else affected_by(tree, files)
-    names = quick_tests(tree, tests, affected) | row_tests(tree, tests, files)
+    names = quick_tests(tree, tests, tree.files if "--whole-quick-tier" in options else files)
+    names |= row_tests(tree, tests, files)
     names |= tests_that_fit(tree, [test for test in tests if test.name not in names],
                             files + committed_with(tree, files))
     print("0,0,0", *(n for n, test in enumerate(tests, 1) if test.name in names), sep=",")
